@@ -14,10 +14,12 @@ type consumers struct {
 	guests              history.Guests
 	connsByInstance     map[string]*brokerConns
 	lastAckAtByInstance map[string]time.Duration
-	lastDeliveryAt      time.Duration
-	lastFaultAt         time.Duration
-	statements          polls
-	requeues            requeues
+	// isRead has the broker's names for the queues from which a consumer has got a message.
+	isRead         map[string]bool
+	lastDeliveryAt time.Duration
+	lastFaultAt    time.Duration
+	statements     polls
+	requeues       requeues
 	// applyDelay is the time from a consumer's acknowledgement to its effect in the fault-free run. It is 0 unless
 	// the consumers apply events from an inbox table.
 	applyDelay time.Duration
@@ -34,7 +36,10 @@ type brokerConns struct {
 }
 
 func newConsumers() consumers {
-	return consumers{statements: newPolls(), requeues: requeues{}, connsByInstance: map[string]*brokerConns{}, lastAckAtByInstance: map[string]time.Duration{}}
+	return consumers{
+		statements: newPolls(), requeues: requeues{}, connsByInstance: map[string]*brokerConns{}, lastAckAtByInstance: map[string]time.Duration{},
+		isRead: map[string]bool{},
+	}
 }
 
 func (c *consumers) observe(e *history.Event) {
@@ -65,7 +70,7 @@ func (c *consumers) observe(e *history.Event) {
 	case w.What == history.WireClose:
 		delete(conns.openedAtByOpenConn, w.Conn)
 	case w.What == history.WirePush:
-		c.lastDeliveryAt = e.At
+		c.lastDeliveryAt, c.isRead[w.Consumer] = e.At, true
 	case label.KindOf(w.Label) == label.KindAck:
 		c.lastAckAtByInstance[instance] = e.At
 	}
@@ -139,10 +144,22 @@ func (l *ledgers) mustBeClaimed() bool {
 	return slices.ContainsFunc(l.broker.Broker, func(b history.Backlog) bool { return b.Untimed && b.Unacked > 0 })
 }
 
+// hasDelayedRetry reports whether a job may wait for its next attempt after a consumer's fault. A queue that nobody reads has no such
+// job, and a trial cannot wait for one that is due much later.
+func (f *Fold) hasDelayedRetry(now time.Duration) bool {
+	broker, longest := &f.ledgers.broker, LongestRealWait
+	if f.clock.isSkipping(now) {
+		longest = LongestLease
+	}
+	isWaiting := func(b history.Backlog) bool { return b.Untimed && b.Pending > 0 && f.consumers.isRead[b.Consumer] }
+	mayBeDue := broker.Delay > 0 && broker.Delay <= longest && now < f.ledgers.consumersChangedAt+broker.Delay
+	return f.consumers.lastFaultAt > f.segmentAt && mayBeDue && slices.ContainsFunc(broker.Broker, isWaiting)
+}
+
 // timeToTakeOver returns how long the consumers may need to fetch back such a message. The harness cannot do that for them, and only the
 // second delivery shows whether they apply it twice.
 func (f *Fold) timeToTakeOver(now time.Duration) time.Duration {
-	if !f.Limits.HasFaults || !f.ledgers.mustBeClaimed() {
+	if mayReturn := f.ledgers.mustBeClaimed() || f.hasDelayedRetry(now); !f.Limits.HasFaults || !mayReturn {
 		return 0
 	}
 	switch {

@@ -73,6 +73,8 @@ func TestHowLongATrialWaitsWhenNothingIsMissing(t *testing.T) {
 		{"only a consumer can fetch a message back", func(w *world) {
 			w.reading(history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{{Unacked: 1, Untimed: true}}, Delay: 40 * second})
 		}, 40 * second},
+		{"a job waits for its retry", withDelayedJob("jobs"), 40 * second},
+		{"a job waits in a queue that nobody reads", withDelayedJob("reports"), second},
 		{"a message has been redelivered", func(w *world) {
 			w.reading(history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{unacked}, Redelivered: 1})
 		}, 20 * second},
@@ -260,5 +262,13 @@ func TestARequeueIsEndlessUnlessTheConsumerGivesUp(t *testing.T) {
 		if w.every(second, redeliver); w.waitForVerdict().Drain.Requeued != want {
 			t.Errorf("the requeued event is not %q", want)
 		}
+	}
+}
+
+func withDelayedJob(queue string) func(*world) {
+	return func(w *world) {
+		w.add(history.Event{Wire: &history.Wire{Link: consumerToBroker, What: history.WirePush, Label: "deliver", Consumer: "jobs"}})
+		w.cut("consumer.0/postgres")
+		w.reading(history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{{Consumer: queue, Pending: 1, Untimed: true}}, Delay: 40 * second})
 	}
 }
