@@ -206,7 +206,8 @@ func (c consumerChecks) foundDedupRecord() bool {
 
 // sharesDedupRecord reports whether the consumer skipped its only delivery as a duplicate, and another consumer applied the event.
 func (c consumerChecks) sharesDedupRecord() bool {
-	return c.settledWithoutOutput() && len(c.deliveries) == 1 && c.firstFault == nil && c.foundDedupRecord() &&
+	hasSkipped := c.settledWithoutOutput() && len(c.deliveries) == 1 && c.foundDedupRecord()
+	return hasSkipped && c.firstFault == nil &&
 		slices.ContainsFunc(c.trace.ledgers.effects, func(e history.Effect) bool { return e.EventID == c.eventID && e.Count > 0 })
 }
 
@@ -215,15 +216,18 @@ func (c consumerChecks) sharesDedupRecord() bool {
 // between the first delivery and the fault.
 func (c consumerChecks) wroteDedupRecordBeforeEffect() bool {
 	return c.lostOutputToFault() && c.foundDedupRecord() && c.trace.anyCommit(func(commit history.Transaction) bool {
-		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].SentAt() && commit.At <= c.firstFault.At && len(commit.Rows) == 0 && len(commit.Others) == 1
+		isOfFirstAttempt := commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].SentAt() && commit.At <= c.firstFault.At
+		return isOfFirstAttempt && len(commit.Rows) == 0 && len(commit.Others) == 1
 	})
 }
 
 // ackedBeforeEffect reports whether the consumer acknowledged the event without applying it. If the event was
 // delivered several times, Postgres must also have returned an error after the last delivery.
 func (c consumerChecks) ackedBeforeEffect() bool {
-	return c.lostOutputToFault() && !c.foundDedupRecord() &&
-		(len(c.deliveries) == 1 || c.anyQueryAfterDelivery((*history.Exchange).Refused))
+	if !c.lostOutputToFault() || c.foundDedupRecord() {
+		return false
+	}
+	return len(c.deliveries) == 1 || c.anyQueryAfterDelivery((*history.Exchange).Refused)
 }
 
 // receiverChecks holds the checks for a consumer that the destination calls. An event that such a consumer does not accept

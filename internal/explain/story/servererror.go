@@ -57,8 +57,8 @@ func lastError(list history.Exchanges) (e serverError) {
 // findServerError returns the error that is most likely to explain the violation. An injected error counts even if it
 // hit the work for another order, because it may have ended the role's work for all later ones.
 func findServerError(t *orderTrace, c causeChecks) serverError {
-	isMissing := t.property == properties.NoLostEvent && !t.publishes.Any((*history.Exchange).Succeeded) && !c.app.omittedOutboxRow() ||
-		t.property == properties.AppliedOnce && c.consumer.lacksOutput
+	lacksEvent := t.property == properties.NoLostEvent && !t.publishes.Any((*history.Exchange).Succeeded) && !c.app.omittedOutboxRow()
+	isMissing := lacksEvent || t.property == properties.AppliedOnce && c.consumer.lacksOutput
 	if e := findErrorOfOrder(t, c); e.exists() || !isMissing {
 		return e
 	}
@@ -185,8 +185,10 @@ func (c errorChecks) publisherStopped() bool {
 
 // consumerGaveUp reports whether the consumer settled the last delivery for good after an error other than a duplicate key.
 func (c errorChecks) consumerGaveUp() bool {
-	return c.exists() && !c.hitOtherWork && c.SentAt() > c.consumer.lastDelivery().SentAt() && !c.consumer.foundDedupRecord() &&
-		(c.consumer.settledWithoutOutput() || c.consumer.discardedLastDelivery())
+	if !c.exists() || c.hitOtherWork || c.SentAt() <= c.consumer.lastDelivery().SentAt() {
+		return false
+	}
+	return !c.consumer.foundDedupRecord() && (c.consumer.settledWithoutOutput() || c.consumer.discardedLastDelivery())
 }
 
 // consumerKeepsFailing reports whether the same error still followed the deliveries when the wait ended.

@@ -24,8 +24,8 @@ func (t *tally) noteLog(a *account, tx transaction, w write, e *event) {
 	if status := tx.statusCopiedBy(w); status != "" && !slices.Contains(s.statuses, status) {
 		s.statuses = append(s.statuses, status)
 	}
-	isFirstAfterCall := s.got == 0 && t.hasCalled(e)
-	a.isLog = a.isLog || len(s.statuses) > 1 || hasResult && isFirstAfterCall
+	recordsCall := hasResult && s.got == 0 && t.hasCalled(e)
+	a.isLog = a.isLog || len(s.statuses) > 1 || recordsCall
 }
 
 func (t *tally) callsOf(e *event) []manifest.Effect {

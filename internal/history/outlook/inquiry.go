@@ -86,7 +86,7 @@ func (f *Fold) observeProbe(e *history.Event) {
 	if q == nil {
 		q = &inquiry{probed: role, items: map[Item]bool{}, destinationByItem: map[Item]string{}, beganAt: f.calmSince(e.At), lastFault: f.health.lastFired}
 		q.uncountedBefore = f.clock.uncounted
-		isPoller := role == f.publisher && f.schedule == nil && !f.relays.isStreaming()
+		isPoller := role == f.publisher && f.doesPublisherPoll()
 		q.lackedPolls = isPoller && f.Limits.Rules > 0 && f.relays.polls.countSince(max(q.beganAt, f.ledgers.events.changedAt)) < f.Limits.Deadline.Polls
 		f.inquiries = append(f.inquiries, q)
 	}

@@ -201,6 +201,8 @@ func (r *relays) any(matches func(*relay) bool) bool {
 
 func (r *relays) isStreaming() bool { return r.any(func(in *relay) bool { return in.isStreaming }) }
 
+func (f *Fold) doesPublisherPoll() bool { return f.schedule == nil && !f.relays.isStreaming() }
+
 // hasBegunWork reports whether the relay has completed an exchange with both servers. Some relays connect to the
 // broker only when they have an event. Such a relay has begun its work after a poll that found nothing.
 func (in *relay) hasBegunWork(connectsOnDemand bool) bool {

@@ -116,8 +116,7 @@ func (w waitRules) duplicatesEnd(purpose Purpose) (end time.Duration) {
 // Only a trial with an outage can afford a whole poll.
 func (w waitRules) pollAfterOutageEnd() time.Duration {
 	polls := &w.relays.polls
-	isPoller := w.schedule == nil && !w.relays.isStreaming()
-	if !isPoller || w.health.longestOutage < faults.MinShortOutage || polls.lastIdleAt > w.relays.lastPublishAt {
+	if !w.doesPublisherPoll() || w.health.longestOutage < faults.MinShortOutage || polls.lastIdleAt > w.relays.lastPublishAt {
 		return 0
 	}
 	longest := slowTimerTime
