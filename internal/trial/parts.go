@@ -64,6 +64,7 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 		t.commitLog.Names = ledger.NewRowNames(l.Target.Committed, t.limits.HasFaults)
 	}
 	t.instances, err = target.NewGroup(ctx, l.Target.App)
+	t.instances.OnMockRejection = t.recorder.ObserveRejection
 	t.instances.OnServiceExit, t.instances.Noun = t.cancel, brokers.Of(l.Target.Broker.Kind).Noun
 	return cmp.Or(err, t.instances.UseOperations(l.Target.Operations))
 }

@@ -156,6 +156,17 @@ func (f *Fold) hasDelayedRetry(now time.Duration) bool {
 	return f.consumers.lastFaultAt > f.segmentAt && mayBeDue && slices.ContainsFunc(broker.Broker, isWaiting)
 }
 
+// timeToBrokersRetry returns how long a timer of the broker may hold back a message that a consumer has put off after its fault. The effect
+// may be there already, and only the retry shows whether the consumer repeats it.
+func (f *Fold) timeToBrokersRetry() time.Duration {
+	broker := &f.ledgers.broker
+	isTimed := func(b history.Backlog) bool { return b.Holds() && !b.Untimed }
+	if f.consumers.lastFaultAt <= f.segmentAt || broker.Delay > LongestRealWait || !slices.ContainsFunc(broker.Broker, isTimed) {
+		return 0
+	}
+	return broker.Delay
+}
+
 // timeToTakeOver returns how long the consumers may need to fetch back such a message. The harness cannot do that for them, and only the
 // second delivery shows whether they apply it twice.
 func (f *Fold) timeToTakeOver(now time.Duration) time.Duration {

@@ -142,5 +142,8 @@ func (w waitRules) redeliveriesEnd(purpose Purpose) (end time.Duration) {
 	if timeout += w.timeToTakeOver(w.now); w.ledgers.broker.Redelivered > 0 {
 		timeout = max(timeout, w.Limits.TenDeadlines())
 	}
+	if delay := w.timeToBrokersRetry(); delay > 0 {
+		timeout = max(timeout, delay+w.Limits.TenDeadlines()) // the consumer may have needed some time to give up
+	}
 	return max(end, w.backlogEnd(faults.Consumer), w.consumersAvailableSince(w.now)+max(timeout, applyTime))
 }

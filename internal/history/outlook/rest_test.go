@@ -74,6 +74,10 @@ func TestHowLongATrialWaitsWhenNothingIsMissing(t *testing.T) {
 			w.reading(history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{{Unacked: 1, Untimed: true}}, Delay: 40 * second})
 		}, 40 * second},
 		{"a job waits for its retry", withDelayedJob("jobs"), 40 * second},
+		{"the broker delays a retry", func(w *world) {
+			w.cut("consumer.0/postgres")
+			w.reading(history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{{Pending: 1}}, Delay: 40 * second})
+		}, 60 * second},
 		{"a job waits in a queue that nobody reads", withDelayedJob("reports"), second},
 		{"a message has been redelivered", func(w *world) {
 			w.reading(history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{unacked}, Redelivered: 1})

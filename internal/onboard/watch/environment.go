@@ -38,6 +38,7 @@ func (in *Init) applyEnv() {
 			in.applyEnvTo(manifest.ConsumerProgram{Key: key}.SchemaKey(), forMigration(in.envOf(key)), c.Database.Schema.Run, &c.Database.Schema.Env)
 		}
 	})
+	in.applySweepers()
 }
 
 // envOf returns the variables of the program with this key. What is set for it alone replaces what is set for all.

@@ -69,8 +69,8 @@ type Findings struct {
 	// hasConsumerRelayed means that a consumer has polled the outbox, and has published.
 	hasConsumerRelayed                  bool
 	hasRelayPublished, hasRelayReceived bool
-	// hasPublisherPolled means that it has looked for work in a table to which the app adds rows.
-	hasPublisherPolled bool
+	// publisherPolls are the fingerprints of the statements by which it has looked for work in a table to which the app adds rows.
+	publisherPolls []uint32
 	// sharesSubscription is the result of [watcher.hasSharedSubscription].
 	sharesSubscription bool
 	// hasRelayFinished means that the relay has exited with status 0.

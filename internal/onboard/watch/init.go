@@ -70,6 +70,7 @@ type Init struct {
 	proposedSchema               hints.Schema
 	schemaBuildsByConsumer       map[string][]manifest.Command
 	proposedConsumers            map[string]hints.Proposal
+	sweepers                     []hints.Proposal
 	// usesExample means that the user's own commands get the variables of .env.example too.
 	usesExample      bool
 	failedStartCount int
@@ -138,7 +139,7 @@ func (in *Init) watchWith(ctx context.Context, start starter) (*Findings, error)
 	if err == nil {
 		found, err = in.findRelay(ctx, start, found)
 	}
-	for _, find := range []func(context.Context, starter, *Findings) (*Findings, error){in.findConsumers, in.findSweeper, in.findGuests} {
+	for _, find := range []func(context.Context, starter, *Findings) (*Findings, error){in.findConsumers, in.findSweepers, in.findGuests} {
 		if err == nil && found.isComplete && found.Failure == nil {
 			found, err = find(ctx, start, found)
 		}

@@ -18,7 +18,7 @@ func TestPollsThatAlwaysFindRowsCount(t *testing.T) {
 		reads           int
 		isPlacing, want bool
 	}{{20, false, true}, {3, false, false}, {20, true, false}} {
-		tr := traffic{uses: map[tableUse]bool{}, isPlacing: c.isPlacing}
+		tr := traffic{uses: map[tableUse][]uint32{}, isPlacing: c.isPlacing}
 		for range c.reads {
 			tr.observe(wire.Observation{Link: faults.App.Instance(0).To(faults.Postgres), Kind: wire.Reply, Label: "select outbox"})
 		}

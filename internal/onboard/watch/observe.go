@@ -89,7 +89,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	if o.OnProgress == nil {
 		o.OnProgress = func(string) {}
 	}
-	w := &watcher{Options: o, found: &Findings{}, traffic: traffic{uses: map[tableUse]bool{}, messageLimit: maxMessages * max(1, len(o.Requests), len(o.Target.Operations))}}
+	w := &watcher{Options: o, found: &Findings{}, traffic: traffic{uses: map[tableUse][]uint32{}, messageLimit: maxMessages * max(1, len(o.Requests), len(o.Target.Operations))}}
 	w.found.Consumers, w.traffic.missingTableErrorByOwner = map[string]*ConsumerFindings{}, map[string]string{}
 	w.traffic.deliveriesByProgram = map[string][]infer.Delivery{}
 	for _, c := range w.consumers() {

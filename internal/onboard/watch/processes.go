@@ -18,7 +18,8 @@ import (
 // so that one which does not work changes nothing.
 
 const (
-	notStartedKey draft.Key = "not-started"
+	notStartedKey  draft.Key = "not-started"
+	noSubscription           = "it subscribed to nothing"
 	// maxTriedProcesses and maxStartsForProcess limit the time for a folder with many services.
 	maxTriedProcesses, maxStartsForProcess = 8, 6
 )
@@ -28,7 +29,7 @@ func (in *Init) otherProcesses() []hints.Deployed {
 	in.useGivenBinaries()
 	defer in.useRebuiltBinaries()
 	relay, _ := in.processOf(manifest.RoleRelay)
-	running := []hints.Proposal{in.app(), relay}
+	running := append([]hints.Proposal{in.app(), relay}, in.sweepers...)
 	// A command that no file has is the user's way to start the likeliest process.
 	if in.app().Text == "" && len(in.Folder.Starts) > 0 {
 		running[0] = in.Folder.Starts[0]
@@ -78,11 +79,11 @@ func (in *Init) possibleRelays() []hints.Deployed {
 	if in.isGiven[Relay.Key()] {
 		return nil
 	}
-	return slices.DeleteFunc(in.startableProcesses(), func(d hints.Deployed) bool { return slices.ContainsFunc(in.Folder.Relays, d.Is) })
+	return in.startableProcesses(func(d hints.Deployed) bool { return slices.ContainsFunc(in.Folder.Relays, d.Is) })
 }
 
-func (in *Init) startableProcesses() []hints.Deployed {
-	list := slices.DeleteFunc(in.otherProcesses(), func(d hints.Deployed) bool { return in.whyNotStartable(d) != "" })
+func (in *Init) startableProcesses(isLeftOut func(hints.Deployed) bool) []hints.Deployed {
+	list := slices.DeleteFunc(in.otherProcesses(), func(d hints.Deployed) bool { return in.whyNotStartable(d) != "" || isLeftOut(d) })
 	return list[:min(len(list), maxTriedProcesses)]
 }
 
@@ -176,13 +177,20 @@ func (in *Init) useAsConsumer(d hints.Deployed) {
 func whyWorse(with, without *Findings, key string) string {
 	switch {
 	case with.lacksSubscription:
-		return "it subscribed to nothing"
+		return noSubscription
 	case with.blurredGuest != "":
 		return "init could not tell its work from the relay's"
 	case with.sharesSubscription:
 		return "with it, a consumer got only some events of a type"
 	case with.isComplete && !with.EffectsByProgram[key].AreKnown():
 		return "init saw no effect of it for each event"
+	}
+	return whyShowsLess(with, without)
+}
+
+// whyShowsLess returns "" if the start with one more process has shown all that the start without it had shown.
+func whyShowsLess(with, without *Findings) string {
+	switch {
 	case with.Failure != nil:
 		what, _, _ := strings.Cut(with.Failure.What, ";") // the rest quotes its log, which may have a secret
 		return "its trial failed: " + what

@@ -18,7 +18,15 @@ import (
 func startFake(_ context.Context, o Options) (*Findings, error) {
 	f, relay := &Findings{HasReachedDatabase: true}, strings.Join(o.Target.Relay.Start, " ")
 	f.hasRelayPublished, f.isRelayOnlySubscriber = relay == "./send", relay == "./apply"
-	f.hasPublisherPolled = f.hasRelayPublished || relay == "./idle sweep"
+	others := fmt.Sprint(relay, o.Target.Relay.Beside)
+	for fingerprint, word := range map[uint32]string{1: "send", 2: "sweep"} {
+		if strings.Contains(others, word) {
+			f.publisherPolls = append(f.publisherPolls, fingerprint)
+		}
+	}
+	if strings.Contains(others, "purge") {
+		f.Committed.Value = "another query"
+	}
 	if !f.hasRelayPublished && o.Target.App.Start[0] != "./both" {
 		f.IsUnpolled, f.Failure = true, &diagnosis.Failure{Step: diagnosis.Event}
 		return f, nil
@@ -54,6 +62,9 @@ func TestTheTrafficSaysWhatEachProcessIs(t *testing.T) {
 		{"./both\na: ./crash\ncron: ./apply", "", "[] [cron] map[a:Procfile:2: its trial failed: exited]"},
 		{"./both\na: ./idle", "", "[] [] map[a:Procfile:2: it subscribed to nothing]"},
 		{"./both\na: ./idle sweep", "", "[./idle sweep] [] map[]"},
+		{"./both\na: ./idle sweep purge", "", "[] [] map[a:Procfile:2: it subscribed to nothing]"},
+		{"./take\nrelay: ./send\na: ./idle sweep", "", "[./send] [] map[]"},
+		{"./take\nrelay: ./send\na: ./idle", "", "[./send] [] map[a:Procfile:3: it subscribed to nothing]"},
 		{"./both\na: ./look", "", "[] [] map[a:Procfile:2: init saw no effect of it for each event]"},
 		{"./both\na: ./finish", "", "[] [] map[a:Procfile:2: the operation cancel works only without it]"},
 		{"./both\nlint: ./apply", "", "[] [] map[lint:Procfile:2: it seems to be a tool for development]"},

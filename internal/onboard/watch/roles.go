@@ -22,10 +22,11 @@ func (w *watcher) noteRoles(seen infer.Seen) {
 			return isOutbox && w.traffic.hasPolled(role, infer.BareName(c.Definition.Name))
 		})
 	}
-	f.hasPublisherPolled = slices.ContainsFunc(seen.Changes, func(c infer.Change) bool {
-		isOfRequest := c.Adds() && c.Program == manifest.RoleApp
-		return isOfRequest && w.traffic.hasPolled(w.live.Publisher, infer.BareName(c.Definition.Name))
-	})
+	for _, c := range seen.Changes {
+		if c.Adds() && c.Program == manifest.RoleApp {
+			f.publisherPolls = append(f.publisherPolls, w.traffic.pollsOf(w.live.Publisher, infer.BareName(c.Definition.Name))...)
+		}
+	}
 	f.hasConsumerRelayed = len(seen.ConsumerMessages) > 0 && isPolledOutbox(faults.Consumer)
 	hasReceived := history.NewView(w.live.History()).ExchangesAsSent().Any(func(x *history.Exchange) bool {
 		return x.Role() == faults.Relay && (x.Kind == label.KindDeliver || x.Kind == label.KindGet)

@@ -3,30 +3,68 @@ package watch
 import (
 	"context"
 	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-// An app that publishes right after its commit often has a second process, which sends what a crash has left behind. That process
-// publishes nothing without a fault, but a run without it would report a loss that production repairs.
+// A sweeper is a process that sends or frees what a crash has left behind. It changes nothing without a fault, but a run without it
+// would report a loss that production repairs.
 
-// findSweeper makes such a process the relay.
-func (in *Init) findSweeper(ctx context.Context, start starter, found *Findings) (*Findings, error) {
-	if !in.Draft.Manifest.Relay.InApp || in.isGiven[Relay.Key()] || found.hasPublisherPolled {
-		return found, nil
+// findSweepers adds each process that looks for work in a table of the orders.
+func (in *Init) findSweepers(ctx context.Context, start starter, found *Findings) (*Findings, error) {
+	hasSubscribed := func(d hints.Deployed) bool {
+		return !slices.Contains([]string{"", noSubscription}, in.whyLeftOutByName[d.Name])
 	}
-	for _, d := range in.startableProcesses() {
+	for _, d := range in.startableProcesses(hasSubscribed) {
 		next := in.fork()
-		in.Tell("again", fmt.Sprintf("%s (%s) may send the events that the app leaves behind: %s", d.Name, d.Source, d.Text))
-		next.useProposal(Relay, d.Proposal)
-		next.Draft.Note(Relay.Key(), "The app publishes by itself. This process of %s looked for work in a table of its orders.", d.Source)
+		if !next.useAsSweeper(d, found) || ctx.Err() != nil {
+			break
+		}
+		in.Tell("again", fmt.Sprintf("%s (%s) may repair what a crash leaves behind: %s", d.Name, d.Source, d.Text))
 		if f, err := next.startUntilSettled(ctx, start, maxStartsForProcess); err == nil && showsSweeper(f, found) {
 			in.adopt(next)
-			return f, nil
-		}
-		if ctx.Err() != nil {
-			break
+			found = f
 		}
 	}
 	return found, ctx.Err()
+}
+
+// useAsSweeper makes the process the relay if nothing else polls, and otherwise puts it beside the publisher. It reports whether it could.
+func (in *Init) useAsSweeper(d hints.Deployed, found *Findings) bool {
+	switch relay := in.Draft.Manifest.Relay; {
+	case relay.InApp && !in.isGiven[Relay.Key()] && len(found.publisherPolls) == 0:
+		in.useProposal(Relay, d.Proposal)
+		in.Draft.Note(Relay.Key(), "The app publishes by itself. This process of %s looked for work in a table of its orders.", d.Source)
+	case relay.Every > 0, relay.Debezium.IsSet():
+		return false
+	default:
+		in.sweepers = append(slices.Clone(in.sweepers), d.Proposal)
+	}
+	return true
+}
+
+// applySweepers writes them into the manifest.
+func (in *Init) applySweepers() {
+	m := &in.Draft.Manifest
+	key, host := manifest.RoleRelay, &m.Relay.Process
+	if m.Relay.InApp {
+		key, host = manifest.RoleApp, &m.App.Process
+	}
+	host.Beside = nil
+	for _, p := range in.sweepers {
+		c := manifest.Command{Run: p.Command, Dir: p.Dir, Env: map[string]string{}}
+		for _, s := range p.Settings {
+			if value, ok := in.valueOf(s); ok && value != host.Env[s.Name] {
+				c.Env[s.Name] = value
+			}
+		}
+		host.Beside = append(host.Beside, c)
+		in.addBuilds(p.Build)
+		in.Draft.Note(draft.Key(key+".beside"), "These processes looked for work in a table of the orders, so they may repair what a crash leaves behind.")
+	}
 }
 
 func showsSweeper(with, without *Findings) bool {
@@ -35,6 +73,6 @@ func showsSweeper(with, without *Findings) bool {
 			return false
 		}
 	}
-	hasWorked := with.isComplete && with.Failure == nil && len(with.Operations.List) == len(without.Operations.List)
-	return hasWorked && with.hasPublisherPolled && !with.hasRelayReceived
+	hasNewPoll := slices.ContainsFunc(with.publisherPolls, func(poll uint32) bool { return !slices.Contains(without.publisherPolls, poll) })
+	return hasNewPoll && with.hasRelayReceived == without.hasRelayReceived && whyShowsLess(with, without) == ""
 }

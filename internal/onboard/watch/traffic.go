@@ -36,8 +36,8 @@ type traffic struct {
 	further furtherTraffic
 	// deliveriesByProgram holds the messages that each process has received.
 	deliveriesByProgram map[string][]infer.Delivery
-	// uses holds the tables that each role has polled.
-	uses map[tableUse]bool
+	// uses holds the fingerprints of the statements by which each role has polled a table.
+	uses map[tableUse][]uint32
 	// readCounts says how often each role has used a table since the last order, other than to add rows.
 	readCounts map[tableUse]int
 	// arePollsKnown is true once operations are tried. A read that finds nothing may then be one of a deleted order.
@@ -92,10 +92,16 @@ func (t *traffic) observe(o wire.Observation) {
 		}
 		for _, s := range l.Statements() {
 			if use := (tableUse{role, s.WordsAfterVerb()}); s.Kind() != label.KindInsert {
-				t.readCounts[use]++
-				t.uses[use] = t.uses[use] || l.IsIdle() && t.mayPoll(role)
+				t.noteUse(use, o.Event.Fingerprint, l.IsIdle())
 			}
 		}
+	}
+}
+
+func (t *traffic) noteUse(use tableUse, fingerprint uint32, isIdle bool) {
+	t.readCounts[use]++
+	if isIdle && t.mayPoll(use.role) && !slices.Contains(t.uses[use], fingerprint) {
+		t.uses[use] = append(t.uses[use], fingerprint)
 	}
 }
 
@@ -144,9 +150,13 @@ func (t *traffic) withLock(do func()) {
 	do()
 }
 
-func (t *traffic) hasPolled(role faults.Role, table string) (has bool) {
-	t.withLock(func() { has = t.uses[tableUse{role, strings.ToLower(table)}] })
-	return has
+func (t *traffic) hasPolled(role faults.Role, table string) bool {
+	return len(t.pollsOf(role, table)) > 0
+}
+
+func (t *traffic) pollsOf(role faults.Role, table string) (fingerprints []uint32) {
+	t.withLock(func() { fingerprints = slices.Clone(t.uses[tableUse{role, strings.ToLower(table)}]) })
+	return fingerprints
 }
 
 // isAnyTablePolled reports whether the role has polled one of the target's tables that has received rows. A relay that
@@ -163,7 +173,7 @@ func (t *traffic) isAnyTablePolled(role faults.Role, seen infer.Seen) bool {
 // forgetPolls forgets what the roles have read so far. A migration reads tables that nobody polls.
 func (t *traffic) forgetPolls() {
 	t.withLock(func() {
-		maps.DeleteFunc(t.uses, func(u tableUse, _ bool) bool { return u.role == faults.App })
+		maps.DeleteFunc(t.uses, func(u tableUse, _ []uint32) bool { return u.role == faults.App })
 	})
 }
 

@@ -25,11 +25,24 @@ func checkProcess(t Target, role string, p Process, f *problemList) {
 		known = consumerTemplateScope(p)
 	}
 	checkProcessInScope(t, role, p, known, f)
+	checkBeside(t, role, p, known, f)
 	if len(t.App.SQL) > 0 && isConsumer(role) && UsesAppAddress(p) {
 		f.add(role, "{{.App}} leads nowhere, because app.sql starts no app; give the app start and place, or call a side service")
 	}
 	if p.InContainer() && p.anyTemplateDependsOn(func(a *Addresses, word string) { a.Data = word }) {
 		f.add(role, "{{.Data}} is a folder of this machine, which a container cannot see; use a path in the container, or run the role without one")
+	}
+}
+
+func checkBeside(t Target, role string, p Process, known templateScope, f *problemList) {
+	isScheduled := role == RoleRelay && t.Relay.Every > 0
+	if len(p.Beside) > 0 && (p.InContainer() || isScheduled) {
+		f.add(role+".beside", "only a role that keeps running outside a container can have this key; move it to such a role")
+	}
+	for i, c := range p.Beside {
+		at := f.listElementKey(role+".beside", i)
+		checkCommandWords(at, c.Run, &known, f)
+		checkEnv(at, c.Env, &known, f)
 	}
 }
 

@@ -1,6 +1,6 @@
 package manifest
 
-// Command is a command that the harness runs once and waits for, such as a build step. A manifest may write a
+// Command is a command that is no role, such as a build step. A manifest may write a
 // command as a list of words.
 type Command struct {
 	// Run is the program and its arguments.

@@ -157,6 +157,8 @@ type Process struct {
 	// Files is a map from a relative path, with forward slashes, to the content of a file. The content may contain
 	// templates. Each instance gets these files in its own folder, {{.Files}}.
 	Files map[string]string `yaml:"files,omitempty"`
+	// Beside lists further commands that start and end with each instance, such as one that frees old claims.
+	Beside []Command `json:",omitempty" yaml:"beside,omitempty"`
 	// Replicas is the number of instances; 0 means 1.
 	Replicas int `yaml:"replicas,omitempty"`
 	// Ready says how the harness detects that an instance is ready. With the zero value, an instance is ready as

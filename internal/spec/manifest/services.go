@@ -111,7 +111,7 @@ func checkServices(t Target, f *problemList) {
 
 func checkService(t Target, name string, s Service, f *problemList) {
 	key := ServiceKey(name)
-	for _, k := range keysThatAreSet([]manifestKeyPresence{{"replicas", s.Replicas != 0}, {"pooler", s.Pooler != ""}, {"hosts", len(s.Hosts) > 0}}) {
+	for _, k := range keysThatAreSet([]manifestKeyPresence{{"replicas", s.Replicas != 0}, {"pooler", s.Pooler != ""}, {"hosts", len(s.Hosts) > 0}, {"beside", len(s.Beside) > 0}}) {
 		f.add(yamlfile.JoinKey(key, k), "this key is for roles; a side service runs once, and reaches neither PostgreSQL nor the broker")
 	}
 	if f.hasProblem(key) {

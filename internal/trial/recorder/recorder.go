@@ -52,6 +52,8 @@ type Recorder struct {
 	nackObserver broker.NackObserver // nil unless the stream has to know of nacks
 	rereads      rereadTracker
 	calls        []call
+	// rejections are the calls that a mock has rejected, until a proxy sees that answer.
+	rejections []rejection
 	// typesByWire holds the types of the events that each message carries, if the manifest reads them.
 	typesByWire map[*properties.Wire][]string
 	// ledgerChangeCount is the number of events that may have changed a ledger.

@@ -46,6 +46,7 @@ type Group struct {
 	// LastStartProgress returns when an instance that is not ready last made progress on a backlog, or 0. The instance's
 	// readiness timeout starts again whenever the result changes. The function may be nil.
 	LastStartProgress func(faults.Instance) time.Duration
+	OnMockRejection   rejectionObserver
 	// OnServiceExit is told when a side service exits by itself. The function may be nil.
 	OnServiceExit func(error)
 	Health        Health
@@ -143,7 +144,7 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, db databas
 		}
 	}
 	g.connectDestination(stream)
-	l.connectMocks(g.services, stream)
+	l.connectMocks(g.services, stream, g.OnMockRejection)
 	return nil
 }
 

@@ -46,6 +46,7 @@ type Instance struct {
 	taskWatcher  *debezium.TaskWatcher
 	subscription subscription
 	hasGuest     bool
+	besideScript string
 	// hasFinishedFirstStart is true once a process has been ready, or has missed its readiness timeout.
 	hasFinishedFirstStart atomic.Bool
 
@@ -137,7 +138,7 @@ func (in *Instance) launchProcess(argv []string) (Process, *readinessProbe, erro
 	if in.isScheduled {
 		return newCommandRuns(), nil, nil
 	}
-	p, err := startProcess(in.group.ctx, spec, in.container)
+	p, err := startProcess(in.group.ctx, withBeside(spec, in.besideScript), in.container)
 	if err != nil {
 		in.recordProcessEvent(history.ProcessFailedToStart, err.Error())
 		return nil, nil, &startError{in.ID, err}

@@ -7,15 +7,23 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/receiver"
 )
 
+// rejectionObserver is told each request that the user's mock has not accepted. It may be nil.
+type rejectionObserver func(server faults.Server, topic string, body []byte)
+
 // connectMocks makes each destination that has a mock pass its requests on to that side service.
-func (l *Launcher) connectMocks(services *sideServices, stream broker.Stream) {
+func (l *Launcher) connectMocks(services *sideServices, stream broker.Stream, onRejection rejectionObserver) {
 	streamByServer := map[faults.Server]broker.Stream{faults.Broker: stream}
 	for _, d := range l.Destinations {
 		streamByServer[d.Server] = d.Stream
 	}
 	for _, s := range services.services() {
-		if caller, ok := streamByServer[manifest.DestinationOfMock(l.Target.Manifest, s.name)].(broker.ConsumerCaller); ok {
-			caller.CallConsumerWith(receiver.MockAt(s.addr))
+		server := manifest.DestinationOfMock(l.Target.Manifest, s.name)
+		if caller, ok := streamByServer[server].(broker.ConsumerCaller); ok {
+			caller.CallConsumerWith(receiver.MockAt(s.addr, func(m *broker.Message) {
+				if onRejection != nil {
+					onRejection(server, m.Topic, m.Data)
+				}
+			}))
 		}
 	}
 }

@@ -142,7 +142,7 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string,
 	if l.Target.HasSharedURL() {
 		app.Addresses.Broker.SharedURL = app.Addresses.Broker.URL
 	}
-	l.connectMocks(services, stream)
+	l.connectMocks(services, stream, nil)
 	if err := l.leadToServices(services, app); err != nil {
 		return err
 	}

@@ -87,6 +87,9 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 		command = p.Start
 	}
 	err := expandCommand(s, in.ID.Role+".start", command, in.ID.Role+".env", p.Env, a)
+	if err == nil {
+		in.besideScript, err = l.besideScript(in.ID.Role+".beside", p.Beside, a)
+	}
 	if !in.IsBuiltin {
 		*s = l.goOverlayByRole[in.ID.Role].Apply(*s)
 		s.Env = l.Clock.Env(withTrust(s.Env, a.TLS))

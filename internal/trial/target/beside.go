@@ -1,0 +1,43 @@
+package target
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// besideVariable carries the script, because every user of the machine can read a process's arguments.
+const besideVariable = "OUTBOXTEST_BESIDE"
+
+// besideScript returns the shell text that starts the commands in the background, and starts each again after a failure.
+func (l *Launcher) besideScript(key string, commands []manifest.Command, a manifest.Addresses) (string, error) {
+	var script strings.Builder
+	for _, c := range commands {
+		var s proc.Spec
+		if err := expandCommand(&s, key, c.Run, key, c.Env, a); err != nil {
+			return "", err
+		}
+		fmt.Fprintf(&script, "(cd %s && until env %s; do sleep 1; done) >&2 &\n", quoteWords(l.Target.CommandDir(c)), quoteWords(slices.Concat(s.Env, s.Argv)...))
+	}
+	return script.String(), nil
+}
+
+func quoteWords(words ...string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	}
+	return strings.Join(quoted, " ")
+}
+
+// withBeside makes the commands of the script children of the role's process. So they share its links, its clock and its faults.
+func withBeside(s proc.Spec, script string) proc.Spec {
+	if script != "" {
+		s.Argv = append([]string{"sh", "-c", `eval "$` + besideVariable + `"; exec "$@"`, s.Name}, s.Argv...)
+		s.Env = append(slices.Clone(s.Env), besideVariable+"="+script)
+	}
+	return s
+}
