@@ -93,7 +93,14 @@ func (in *Init) parseRecording(path string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	if m.Setup, in.port = append(m.Setup, recording.Setup...), recording.Port; len(recording.Setup) > 0 {
+	in.port = recording.Port
+	in.takeRecording(recording)
+	return nil
+}
+
+func (in *Init) takeRecording(recording har.Recording) {
+	m := &in.Draft.Manifest
+	if m.Setup = append(m.Setup, recording.Setup...); len(recording.Setup) > 0 {
 		in.Draft.Notes[Setup.Key()] = append(in.Draft.Notes[Setup.Key()], "The recording has these requests before the orders.")
 	}
 	for i, steps := range recording.Writes {
@@ -103,7 +110,6 @@ func (in *Init) parseRecording(path string) error {
 		in.Tell(string(Requests), note)
 	}
 	in.guessPlace()
-	return nil
 }
 
 func (in *Init) readRecording(path string, hasLogin bool) (har.Recording, error) {

@@ -54,6 +54,9 @@ func followOwnRedirects(next *http.Request, earlier []*http.Request) error {
 // MaskSecrets hides the instance's passwords in a text that it has sent.
 func (in *Instance) MaskSecrets(text string) string { return maskSecrets(text, in.Spec.Secrets) }
 
+// Dial connects a client from outside the trial to the instance's own port.
+func (in *Instance) Dial(ctx context.Context) (net.Conn, error) { return in.dial(ctx) }
+
 func (in *Instance) dialPort(ctx context.Context, port int) (net.Conn, error) {
 	switch {
 	case port != 0 && in.container != nil:

@@ -59,6 +59,12 @@ func (t *Terminal) Ask(ctx context.Context, q Question, accept func(answer strin
 	}
 }
 
+// AwaitEnter waits for a line, and returns io.EOF if the input ends first.
+func (t *Terminal) AwaitEnter(ctx context.Context) error {
+	_, err := t.answers.readLine(ctx)
+	return err
+}
+
 // readAnswer reads one line, or several that end with a backslash, as those of a pasted command do.
 func (t *Terminal) readAnswer(ctx context.Context) (answer string, err error) {
 	for isContinued := true; isContinued && err == nil && len(answer) <= maxLineBytes; {

@@ -43,13 +43,22 @@ type entry struct {
 	// number counts the entries from 1. Many tools write the whole file on one line.
 	line, number int
 	address      *url.URL
+	// hasRows is [Exchange.HasRows], which no file has.
+	hasRows bool
 }
 
 type pair struct{ Name, Value string }
 
 var methodPattern = regexp.MustCompile(`^[A-Z-]+$`)
 
-func (e entry) position() string { return fmt.Sprintf("line %d, entry %d", e.line, e.number) }
+func (e entry) isFromFile() bool { return e.line > 0 }
+
+func (e entry) position() string {
+	if !e.isFromFile() {
+		return fmt.Sprintf("entry %d", e.number)
+	}
+	return fmt.Sprintf("line %d, entry %d", e.line, e.number)
+}
 
 // describe leaves out the query, which may hold a secret.
 func (e entry) describe() string {
@@ -134,12 +143,11 @@ func (e entry) body() string {
 
 // answer returns the response. It leaves out a body that a trial would not read to its end.
 func (e entry) answer() manifest.Message {
-	const maxBodyBytes = 1 << 20
 	m := manifest.Message{Header: map[string][]string{}, Body: []byte(e.Response.Content.Text)}
 	if e.Response.Content.Encoding == "base64" {
 		m.Body, _ = base64.StdEncoding.DecodeString(e.Response.Content.Text) // a broken body supplies no value
 	}
-	if len(m.Body) > maxBodyBytes {
+	if len(m.Body) > MaxAnswerBytes {
 		m.Body = nil
 	}
 	for _, h := range e.Response.Headers {

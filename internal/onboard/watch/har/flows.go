@@ -28,6 +28,9 @@ type flows struct {
 	notes               []string
 }
 
+// minUniqueLength is the length from which two values are hardly the same by chance.
+const minUniqueLength = 8
+
 // source is a field of the answer to the call with that index.
 type source struct {
 	fieldrule.Field
@@ -178,7 +181,6 @@ func savedTemplate(name string, v request.Value) string {
 
 // sourceOf returns the earlier answer from which the call with that index has a value.
 func (f *flows) sourceOf(v request.Value, index int) (_ source, ok bool) {
-	const minUniqueLength = 8
 	sources := slices.DeleteFunc(slices.Clone(f.sourcesByValue[v.Text]), func(s source) bool { return s.index >= index })
 	if request.IsVersionName(v.Name) {
 		slices.Reverse(sources)

@@ -19,8 +19,10 @@ import (
 )
 
 const (
-	// maxWrites limits the writing requests of a file, because init tries each of them on several orders.
-	maxWrites = 200
+	// MaxWrites limits the writing requests of a file, because init tries each of them on several orders.
+	MaxWrites = 200
+	// MaxAnswerBytes is the size up to which a trial reads an answer.
+	MaxAnswerBytes = 1 << 20
 	// maxBodyBytes limits a body, because it becomes a part of the manifest.
 	maxBodyBytes = yamlfile.MaxFileBytes / 16
 )
@@ -57,14 +59,21 @@ func Read(r io.Reader, hasLogin bool) (Recording, error) {
 		return Recording{}, err
 	}
 	f := &flows{hasLogin: hasLogin}
-	calls, err := f.callsToService(entries)
+	return f.arrange(f.entriesOfService(entries))
+}
+
+// arrange divides the service's entries into the setup and the writes.
+func (f *flows) arrange(entries []entry) (Recording, error) {
+	calls, err := f.repeatableCalls(entries)
 	if err != nil {
 		return Recording{}, err
 	}
 	if err := f.connect(calls); err != nil {
 		return Recording{}, err
 	}
-	f.restoreCredentials()
+	if calls[0].isFromFile() {
+		f.restoreCredentials()
+	}
 	f.moveLoginsToSetup(calls)
 	var recording Recording
 	var writes []*call
@@ -77,7 +86,7 @@ func Read(r io.Reader, hasLogin bool) (Recording, error) {
 		}
 	}
 	if len(writes) == 0 {
-		return Recording{}, errors.New("all writing requests in the file are logins; record the request that places an order too")
+		return Recording{}, errors.New("all writing requests are logins; record the request that places an order too")
 	}
 	if recording.Creator, recording.Notes = mostNeeded(writes), f.notes; writes[0].isLocal() {
 		recording.Port, _ = strconv.Atoi(writes[0].address.Port()) // without a port, init finds out where the service listens
@@ -106,43 +115,77 @@ func serviceHost(entries []entry) (host string) {
 	return host
 }
 
-// callsToService returns the entries that can be sent again, up to the last write.
-func (f *flows) callsToService(entries []entry) (calls []*call, _ error) {
-	host, writeCount, end := serviceHost(entries), 0, 0
+// entriesOfService leaves out what a page has sent to other hosts.
+func (f *flows) entriesOfService(entries []entry) (own []entry) {
+	host := serviceHost(entries)
 	for _, e := range entries {
-		why := ""
-		switch body, status := e.body(), e.Response.Status; {
-		case e.address.Host != host:
-			if !e.isRead() {
-				f.note("The writes to %s are left out, because the service seems to be %s.", e.address.Host, host)
-			}
-			continue
-		case e.Request.Method == "OPTIONS" || e.Request.Method == "HEAD" || status == http.StatusNotModified:
-			continue
-		case status < 200 || status >= 400:
-			why = fmt.Sprintf("it failed with the status %d", status)
-		case len(body) > maxBodyBytes || !utf8.ValidString(body) || strings.Contains(body, "\x00"):
-			why = fmt.Sprintf("its body is not text, or larger than %d KiB", maxBodyBytes>>10)
-		case body == "" && len(e.Request.PostData.Params) > 0:
-			why = "the file lacks its body"
-		}
-		if !e.isRead() {
-			if writeCount++; writeCount > maxWrites {
-				return nil, fmt.Errorf("%s: the file has more than %d writing requests; record one order and what happens to it", e.position(), maxWrites)
-			}
-		}
-		if why == "" {
-			if calls = append(calls, &call{entry: e, request: e.toRequest()}); !e.isRead() {
-				end = len(calls)
-			}
+		if host == "" || e.address.Host == host {
+			own = append(own, e)
 		} else if !e.isRead() {
+			f.note("The writes to %s are left out, because the service seems to be %s.", e.address.Host, host)
+		}
+	}
+	return own
+}
+
+// repeatableCalls returns the entries that can be sent again, up to the last write.
+func (f *flows) repeatableCalls(entries []entry) (calls []*call, _ error) {
+	writeCount, end, hasRowsByKind := 0, 0, kindsWithRows(entries)
+	for _, e := range entries {
+		why := e.whyLeftOut(hasRowsByKind)
+		if why == "" {
+			calls = append(calls, &call{entry: e, request: e.toRequest()})
+		}
+		if e.isRead() {
+			continue
+		}
+		switch writeCount++; {
+		case writeCount > MaxWrites:
+			return nil, fmt.Errorf("%s: the file has more than %d writing requests; record one order and what happens to it", e.position(), MaxWrites)
+		case why == "":
+			end = len(calls)
+		default:
 			f.note("%s is left out, because %s.", e.describe(), why)
 		}
 	}
 	if end == 0 {
-		return nil, fmt.Errorf("none of the file's %d requests is a POST, PUT, PATCH or DELETE that worked; start the recording before you place the order", len(entries))
+		return nil, fmt.Errorf("none of the %d recorded requests is a POST, PUT, PATCH or DELETE that worked; place an order while you record", len(entries))
 	}
 	return calls[:end], nil
+}
+
+func kindsWithRows(entries []entry) map[string]bool {
+	hasRowsByKind := map[string]bool{}
+	for _, e := range entries {
+		if e.hasRows && e.whyLeftOut(nil) == "" {
+			hasRowsByKind[request.Kind(e.toRequest())] = true
+		}
+	}
+	return hasRowsByKind
+}
+
+var logoutPath = regexp.MustCompile(`(?i)/(log|sign)[_-]?out/?$`)
+
+// whyLeftOut returns "" for an entry that can be sent again.
+func (e entry) whyLeftOut(hasRowsByKind map[string]bool) string {
+	switch body, status := e.body(), e.Response.Status; {
+	case e.Request.Method == "OPTIONS" || e.Request.Method == "HEAD" || status == http.StatusNotModified:
+		return "its answer has no content"
+	case status < 200 || status >= 400:
+		return fmt.Sprintf("it failed with the status %d", status)
+	case len(body) > maxBodyBytes || !utf8.ValidString(body) || strings.Contains(body, "\x00"):
+		return fmt.Sprintf("its body is not text, or larger than %d KiB", maxBodyBytes>>10)
+	case body == "" && len(e.Request.PostData.Params) > 0:
+		return "the file lacks its body"
+	case e.isRead():
+	case status == http.StatusTemporaryRedirect || status == http.StatusPermanentRedirect:
+		return "the service sent it on to another address"
+	case logoutPath.MatchString(e.address.Path):
+		return "it would end the login that all orders share"
+	case !e.hasRows && hasRowsByKind[request.Kind(e.toRequest())]: // a form shows a mistake with a status of success
+		return "it changed no row, unlike another request of its kind"
+	}
+	return ""
 }
 
 // browserHeader matches the headers that describe the client or the connection. Cookies are added back one by one.
@@ -163,7 +206,11 @@ func (e entry) toRequest() manifest.Request {
 			r.Headers[name] = manifest.Escape(h.Value)
 		}
 	}
-	request.KeepAddress(&r, e.address)
+	if e.isFromFile() {
+		request.KeepAddress(&r, e.address)
+	} else { // the service has accepted this name in a trial
+		request.KeepHost(&r, manifest.Escape(e.address.Host))
+	}
 	if e.Response.Status/100 == 3 { // a form answers with a redirect
 		r.Accepted = []int{e.Response.Status}
 	}

@@ -151,9 +151,9 @@ func TestABrokenFileGetsItsLineAndItsFix(t *testing.T) {
 		{"PK\x03\x04", "line 1: the file is compressed; unpack it"},
 		{record(good, good, " /a"), "line 4, entry 3: it needs a request.method such as POST, and a request.url; remove"},
 		{record(good, "POST orders"), "line 3, entry 2: request.url is no whole HTTP address; write"},
-		{record("GET /orders|||200", "POST /orders|||500"), "none of the file's 2 requests is a POST"},
+		{record("GET /orders|||200", "POST /orders|||500"), "none of the 2 recorded requests is a POST"},
 		{record(good, `POST /pay|Authorization: Bearer s3cret||200`), "line 3, entry 2: no answer in the file supplies the token in Authorization, and init does not copy it; record"},
-		{record(strings.Split(strings.Repeat(good+"\n", maxWrites)+good, "\n")...), "line 202, entry 201: the file has more than 200 writing requests; record"},
+		{record(strings.Split(strings.Repeat(good+"\n", MaxWrites)+good, "\n")...), "line 202, entry 201: the file has more than 200 writing requests; record"},
 	} {
 		if _, err := Read(strings.NewReader(c.file), false); err == nil || !strings.HasPrefix(err.Error(), c.want) || strings.Contains(err.Error(), "s3cret") {
 			t.Errorf("got %v, want %s", err, c.want)

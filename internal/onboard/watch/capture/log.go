@@ -1,0 +1,71 @@
+package capture
+
+import (
+	"io"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+)
+
+// exchangeLog keeps exchanges up to the limits of a HAR file.
+type exchangeLog struct {
+	exchanges             []*har.Exchange
+	byteCount, writeCount int
+}
+
+func (l *exchangeLog) isFull() bool {
+	return l.byteCount >= har.MaxBytes || l.writeCount >= har.MaxWrites
+}
+
+func (l *exchangeLog) add(x *har.Exchange) (isAdded bool) {
+	const usualHeaderBytes = 2 << 10
+	if l.isFull() {
+		return false
+	}
+	l.exchanges = append(l.exchanges, x)
+	if l.byteCount += usualHeaderBytes + len(x.Body) + len(x.Answer.Body); x.IsWrite() {
+		l.writeCount++
+	}
+	return true
+}
+
+// recordedBody copies an answer while its client reads it, so that a stream is not held back.
+type recordedBody struct {
+	io.ReadCloser
+	proxy    *Proxy
+	exchange *har.Exchange
+}
+
+func (b *recordedBody) Read(buffer []byte) (int, error) {
+	n, err := b.ReadCloser.Read(buffer)
+	b.proxy.mu.Lock()
+	defer b.proxy.mu.Unlock()
+	if answer := &b.exchange.Answer; len(answer.Body) <= har.MaxAnswerBytes {
+		answer.Body = append(answer.Body, buffer[:n]...)
+		b.proxy.log.byteCount += n
+	}
+	return n, err
+}
+
+// Exchanges returns the recording so far, in the order of the answers.
+func (p *Proxy) Exchanges() (list []har.Exchange) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, x := range p.log.exchanges {
+		list = append(list, *x)
+	}
+	return list
+}
+
+// IsFull reports whether further requests are only passed on.
+func (p *Proxy) IsFull() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.log.isFull()
+}
+
+// Forget empties the recording.
+func (p *Proxy) Forget() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.log, p.renewals = exchangeLog{}, nil
+}
