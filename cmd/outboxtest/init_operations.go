@@ -33,7 +33,7 @@ func (c *initCommand) printOperations(found *watch.Findings) {
 	for _, sentence := range c.service.Plan.Warnings {
 		lines.printLabeledLine("warning", "%s", sentence)
 	}
-	const maxLeftOut = 10
+	const maxLeftOut, maxRoutes = 10, 30
 	for _, sentence := range operations.LeftOut[:min(len(operations.LeftOut), maxLeftOut)] {
 		lines.printLabeledLine("left out", "%s", sentence)
 	}
@@ -42,8 +42,11 @@ func (c *initCommand) printOperations(found *watch.Findings) {
 	}
 	if routes := found.UncoveredRoutes(c.service.Draft.Manifest); len(routes) > 0 && found.Plan == nil {
 		lines.printLabeledLine("not covered", "%s has writing routes that no operation covers. Give a --request for each one that changes an order:", found.APIDocumentPath)
-		for _, route := range routes {
+		for _, route := range routes[:min(len(routes), maxRoutes)] {
 			lines.printLineToPaste("", strings.Join(strings.Fields(route), " "))
+		}
+		if more := len(routes) - maxRoutes; more > 0 {
+			lines.printLabeledLine("", "and %d more", more)
 		}
 	}
 }

@@ -30,8 +30,8 @@ func (w *watcher) findAPIDocument(ctx context.Context) (unread error) {
 	for _, path := range openapi.UsualPaths() {
 		r := manifest.Request{HTTP: "GET " + path, Headers: headers}
 		request.KeepHost(&r, "localhost:{{.Port}}")
-		a := w.live.Instances.SendSetupRequest(ctx, w.live.Instances.Get(faults.App.Instance(0)), r)
-		switch document, err := openapi.Parse(a.Response.Body); {
+		text, _ := w.live.Instances.Get(faults.App.Instance(0)).Download(ctx, r, openapi.MaxBytes+1) // no answer is no document
+		switch document, err := openapi.Parse(text); {
 		case err == nil:
 			w.found.apiDocument, w.found.APIDocumentPath = document, path
 			return nil
@@ -51,7 +51,7 @@ type SurveyOptions struct {
 	APIKey       string
 }
 
-const fixForNoRequest = "give one request that places an order with --request"
+const fixForNoRequest = "record your requests with --record, or give one that places an order with --request"
 
 // surveyRoutes tries the routes of the service's OpenAPI document.
 func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
@@ -66,7 +66,7 @@ func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
 				What: cmp.Or(unread, errors.New("the service serves no OpenAPI document at a usual path")).Error()}
 		}
 	}
-	w.OnProgress("trying the writing routes of " + f.APIDocumentPath)
+	w.OnProgress(fmt.Sprintf("trying the writing routes of %s, for at most %.0f minutes", f.APIDocumentPath, survey.MaxTime.Minutes()))
 	service := survey.Service{Document: f.apiDocument, APIKey: w.Survey.APIKey, Send: func(r manifest.Request) (reply survey.Reply) {
 		if err == nil {
 			reply, err = w.tryRoute(ctx, r)

@@ -98,7 +98,7 @@ func (e exchange) roundTrip(ctx context.Context) (response Response, stderr stri
 	case manifest.RequestGRPC:
 		response, err = e.sendGRPC(ctx, call)
 	default:
-		response, err = e.sendHTTP(ctx, call)
+		response, err = e.sendHTTP(ctx, call, maxBodyBytes)
 	}
 	return response, "", err
 }

@@ -11,8 +11,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-// sendHTTP sends one HTTP request and reads its response.
-func (e exchange) sendHTTP(ctx context.Context, call manifest.Call) (Response, error) {
+// Download sends an HTTP request whose answer may be much larger than an order's. It returns at most maxBytes of the body.
+func (in *Instance) Download(ctx context.Context, r manifest.Request, maxBytes int64) ([]byte, error) {
+	e := exchange{addresses: in.Addresses, dial: in.dial}
+	call, err := manifest.NewCall(r, e.addresses)
+	if err != nil {
+		return nil, err
+	}
+	response, err := e.sendHTTP(ctx, call, maxBytes)
+	return response.Body, err
+}
+
+// sendHTTP sends one HTTP request and reads its response, with at most maxBytes of the body.
+func (e exchange) sendHTTP(ctx context.Context, call manifest.Call, maxBytes int64) (Response, error) {
 	// Each request gets a new connection, so net/http never retries a request by itself. Redirects are not
 	// followed, because a 3xx status counts as the app's answer.
 	transport := &http.Transport{
@@ -36,7 +47,7 @@ func (e exchange) sendHTTP(ctx context.Context, call manifest.Call) (Response, e
 		return Response{}, err
 	}
 	defer func() { _ = response.Body.Close() }()
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxBodyBytes))
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxBytes))
 	if err != nil {
 		return Response{}, fmt.Errorf("the response broke off: %s", connectionFailureReason(err))
 	}

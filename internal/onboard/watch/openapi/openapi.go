@@ -21,15 +21,22 @@ var (
 
 // Uncovered returns the writing routes that none of the requests takes. Routes and requests have the form "POST /orders".
 func (d Document) Uncovered(requests []string) (routes []string) {
+	patterns := map[string]*regexp.Regexp{}
 	for _, r := range d.Routes {
 		if r.Writes() {
 			routes = append(routes, r.String())
 		}
 	}
+	misses := func(route, request string) bool {
+		if patterns[route] == nil {
+			patterns[route] = d.pattern(route)
+		}
+		return !patterns[route].MatchString(request)
+	}
 	var covered []string
 	for _, r := range requests {
 		r, _, _ = strings.Cut(template.ReplaceAllString(r, "0"), "?")
-		taken := slices.DeleteFunc(slices.Clone(routes), func(route string) bool { return !d.pattern(route).MatchString(r) })
+		taken := slices.DeleteFunc(slices.Clone(routes), func(route string) bool { return misses(route, r) })
 		if len(taken) > 0 { // a router prefers /orders/import to /orders/{id}
 			covered = append(covered, slices.MinFunc(taken, func(a, b string) int { return strings.Count(a, "{") - strings.Count(b, "{") }))
 		}

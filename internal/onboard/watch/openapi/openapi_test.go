@@ -66,6 +66,53 @@ func TestBodies(t *testing.T) {
 	}
 }
 
+const ledgerDocument = `openapi: 3.0.0
+x-line: &line {account_id: 9007199254740993, amount: 1.50}
+paths:
+  /entries: {post: {requestBody: {content: {application/json: {example: {day: 2030-01-02, lines: [*line, {amount: -1.50, <<: *line}], tags: [01234, null]}}}}}}
+  /imports: {post: {requestBody: {content: {text/csv: {examples: {one: {value: 'a,b'}}}}}}}
+`
+
+func TestAnExampleIsSentAsItIs(t *testing.T) {
+	d, err := Parse([]byte(ledgerDocument))
+	if err != nil {
+		t.Fatal(err)
+	}
+	fill := func(s Slot) string { return map[string]string{"account_id": "7"}[s.Name] }
+	for style, lines := range map[Style]string{
+		Verbatim:     `{"account_id":9007199254740993,"amount":1.50},{"account_id":9007199254740993,"amount":-1.50}`,
+		AsDocumented: `{"account_id":7,"amount":1.50}`,
+	} {
+		if got, want := d.Routes[0].Request("", Choice{Style: style, Fill: fill}).Body, `{"day":"2030-01-02","lines":[`+lines+`],"tags":["01234",null]}`; got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+	if r := d.Routes[1].Request("", Choice{Style: Verbatim, Fill: fill}); r.Body != "a,b" || r.Headers["Content-Type"] != "text/csv" {
+		t.Errorf("got %+v", r)
+	}
+}
+
+func TestSwaggerHasItsBodiesAmongTheParameters(t *testing.T) {
+	d, err := Parse([]byte(`swagger: '2.0'
+consumes: [application/vnd.api+json]
+securityDefinitions: {a: {type: basic}, b: {type: oauth2, flow: password, tokenUrl: token}, c: {type: apiKey, in: header, name: Key}}
+parameters: {N: {in: path, name: n, required: true, type: integer, minimum: 4, exclusiveMinimum: true}}
+definitions: {New Order: {properties: {ref: {type: string}}}}
+paths:
+  /a/{n}: {put: {parameters: [{$ref: '#/parameters/N'}, {in: body, name: b, schema: {$ref: '#/definitions/New%20Order'}}]}}
+  /b: {post: {parameters: [{in: formData, name: size, enum: [L]}]}}
+  /c: {post: {parameters: [{$ref: '#/paths/~1b/post/parameters/0'}]}}
+`))
+	if got := fmt.Sprintln(err, d.HasBasicLogin, d.TokenPath, d.KeyHeader); got != "<nil> true /token Key\n" {
+		t.Fatalf("got %s", got)
+	}
+	for i, want := range []string{`PUT /a/5 {"ref":"sample1"} application/vnd.api+json`, "POST /b size=L " + formType, "POST /c size=L " + formType} {
+		if r := d.Routes[i].Request("", Choice{Fill: fillNothing}); r.HTTP+" "+r.Body+" "+r.Headers["Content-Type"] != want {
+			t.Errorf("got %+v, want %s", r, want)
+		}
+	}
+}
+
 func TestOnlyAReferenceIntoTheFolderIsFollowed(t *testing.T) {
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a reference was fetched") }))
 	defer other.Close()
@@ -96,11 +143,15 @@ func TestALargeDocumentIsRefused(t *testing.T) {
 func FuzzNoDocumentAddsATemplate(f *testing.F) {
 	f.Add(documentWith(toOrder, circle))
 	f.Add(`{"swagger":"2.0","paths":{"/a/{{.Saved.x}}":{"put":{"parameters":[{"in":"body","name":"b","schema":{"example":"{{.Saved.y}}"}}]}}}}`)
+	f.Add(ledgerDocument)
+	f.Add("openapi: 3.0.0\npaths: &p {/a: {$ref: '#/paths/~1a', <<: [*p], post: {requestBody: *p}}}")
 	f.Fuzz(func(t *testing.T, text string) {
 		d, _ := Parse([]byte(text)) // a refused document has no routes
 		for _, route := range d.Routes {
-			if r := route.Request(d.Bases[0], Choice{Fill: fillNothing}); strings.Contains(r.HTTP+r.Body, "{{.") {
-				t.Errorf("got %+v", r)
+			for style := range Verbatim + 1 {
+				if r := route.Request(d.Bases[0], Choice{Style: style, Fill: fillNothing}); strings.Contains(r.HTTP+r.Body, "{{.") {
+					t.Errorf("got %+v", r)
+				}
 			}
 		}
 	})

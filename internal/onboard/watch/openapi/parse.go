@@ -1,42 +1,35 @@
 package openapi
 
 import (
+	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"net/http"
-	"net/url"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/getkin/kin-openapi/openapi2"
-	"github.com/getkin/kin-openapi/openapi2conv"
-	"github.com/getkin/kin-openapi/openapi3"
 
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
 // MaxBytes limits a document together with the files that it refers to.
-const MaxBytes = 1 << 20
+const MaxBytes = 32 << 20
 
 var (
 	// ErrNoDocument is for a text that is something else. Many services answer every path.
 	ErrNoDocument = errors.New("it is no OpenAPI or Swagger document")
 	// ErrTooLarge is for a document beyond [MaxBytes].
-	ErrTooLarge = errors.New("the OpenAPI document is larger than 1 MiB; cut it down to the routes that matter, or give those with --request")
+	ErrTooLarge = errors.New("the OpenAPI document is larger than 32 MiB; cut it down to the routes that matter, or give those with --request")
 
-	versionPattern = regexp.MustCompile(`(?m)(?:^|["'])(openapi|swagger)["']?\s*:\s*["']?[23]`)
+	versionPattern = regexp.MustCompile(`^["']?\s*:\s*["']?[23]`)
 	prefixPattern  = regexp.MustCompile(`["'](Token|JWT)["' ]`)
 	originPattern  = regexp.MustCompile(`^([\w{}]*:)?//[^/]*`)
 )
 
-// Document is what a service says about its routes.
+// Document is what a service says about its routes. It is not safe for concurrent use.
 type Document struct {
 	// Routes are sorted by their paths.
 	Routes []*Route
@@ -52,7 +45,7 @@ type Document struct {
 
 // Read reads a document from a file. It follows references only to other files of the folder.
 func Read(folder fs.FS, name string) (Document, error) {
-	s := &source{folder: folder, bytesLeft: MaxBytes, textByName: map[string][]byte{}}
+	s := newSource(folder)
 	text, err := s.read(name)
 	if err != nil {
 		return Document{}, err
@@ -61,13 +54,23 @@ func Read(folder fs.FS, name string) (Document, error) {
 }
 
 // Parse reads a document that a service has served, in JSON or YAML. It follows no reference to another document.
-func Parse(text []byte) (Document, error) { return (&source{}).parse(text, "document") }
+func Parse(text []byte) (Document, error) {
+	s := newSource(nil)
+	s.bytesLeft -= int64(len(text))
+	return s.parse(yamlfile.ToUTF8(text), "document")
+}
 
 // source supplies the files of one document. Its folder may be nil.
 type source struct {
 	folder     fs.FS
 	bytesLeft  int64
-	textByName map[string][]byte
+	fileByName map[string]*file
+	// err is about the first referenced file that could not be read.
+	err error
+}
+
+func newSource(folder fs.FS) *source {
+	return &source{folder: folder, bytesLeft: MaxBytes, fileByName: map[string]*file{}}
 }
 
 func (s *source) read(name string) ([]byte, error) {
@@ -81,19 +84,30 @@ func (s *source) read(name string) ([]byte, error) {
 	return yamlfile.ToUTF8(text), err
 }
 
-func (s *source) readReferenced(_ *openapi3.Loader, location *url.URL) ([]byte, error) {
-	name := path.Clean(location.Path)
-	if location.Host != "" || !s.hasFile(name) {
-		return nil, fmt.Errorf("%s is no file of the service's folder", location)
+func (s *source) decode(text []byte) (any, error) {
+	if s.bytesLeft < 0 {
+		return nil, ErrTooLarge
 	}
-	if s.textByName[name] != nil {
-		return s.textByName[name], nil
+	return decode(text)
+}
+
+// referencedFile returns a file without a tree if the folder lacks it, or if it cannot be read.
+func (s *source) referencedFile(name string) *file {
+	if known := s.fileByName[name]; known != nil {
+		return known
+	}
+	f := &file{source: s, name: name}
+	if s.fileByName[name] = f; !s.hasFile(name) {
+		return f
 	}
 	text, err := s.read(name)
 	if err == nil {
-		s.textByName[name], err = s.simplify(text, name)
+		f.tree, err = s.decode(text)
 	}
-	return s.textByName[name], err
+	if err != nil && s.err == nil {
+		s.err = fmt.Errorf("%s: %w", name, err)
+	}
+	return f
 }
 
 func (s *source) hasFile(name string) bool {
@@ -104,68 +118,118 @@ func (s *source) hasFile(name string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-func (s *source) parse(text []byte, name string) (_ Document, err error) {
-	defer func() {
-		if recover() != nil {
-			err = errors.New("the OpenAPI library gave up on the document; check it with a validator")
+// mayHaveVersion reports whether a text has the key with a known version. It spares other texts the decoding, and its errors.
+func mayHaveVersion(text []byte, key string) bool {
+	for {
+		before, rest, isFound := bytes.Cut(text, []byte(key))
+		if !isFound {
+			return false
 		}
-	}()
-	version := versionPattern.FindSubmatch(text)
-	if version == nil {
+		isKey := len(before) == 0 || bytes.ContainsAny(before[len(before)-1:], "\n\"'")
+		if text = rest; isKey && versionPattern.Match(rest) {
+			return true
+		}
+	}
+}
+
+func (s *source) parse(text []byte, name string) (Document, error) {
+	if !mayHaveVersion(text, "openapi") && !mayHaveVersion(text, "swagger") {
 		return Document{}, ErrNoDocument
 	}
-	if text, err = s.simplify(text, name); err != nil {
-		return Document{}, err
-	}
-	loader, location := openapi3.NewLoader(), &url.URL{Path: name}
-	loader.IsExternalRefsAllowed, loader.ReadFromURIFunc = true, s.readReferenced
-	var loaded *openapi3.T
-	var swagger openapi2.T
-	if string(version[1]) == "openapi" {
-		loaded, err = loader.LoadFromDataWithPath(text, location)
-	} else if err = json.Unmarshal(text, &swagger); err == nil {
-		swagger.Host = "localhost" // without a host, the conversion drops the base path
-		loaded, err = openapi2conv.ToV3WithLoader(&swagger, loader, location)
-	}
+	tree, err := s.decode(text)
 	if err != nil {
 		return Document{}, err
 	}
-	return documentOf(loaded), nil
-}
-
-func documentOf(loaded *openapi3.T) (d Document) {
-	for _, server := range loaded.Servers {
-		if base := strings.TrimSuffix(originPattern.ReplaceAllString(server.URL, ""), "/"); strings.HasPrefix(base, "/") && !strings.Contains(base, "{") {
-			d.Bases = append(d.Bases, base)
-		}
+	s.fileByName[name] = &file{s, name, tree}
+	root := node{tree, s.fileByName[name]}
+	if root.get("paths").object() == nil {
+		return Document{}, ErrNoDocument
 	}
-	d.Bases = append(slices.Compact(d.Bases), "")
-	items := loaded.Paths.Map()
-	for _, path := range slices.Sorted(maps.Keys(items)) {
-		for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete} {
-			if o := items[path].GetOperation(method); o != nil {
-				d.Routes = append(d.Routes, &Route{Method: method, Path: path, parameters: slices.Concat(items[path].Parameters, o.Parameters), body: o.RequestBody})
-			}
-		}
-	}
-	d.readSchemes(cmp.Or(loaded.Components, &openapi3.Components{}).SecuritySchemes)
+	d := Document{Bases: basesOf(root), Routes: routesOf(root)}
+	d.readSchemes(root.get("components").get("securitySchemes"))
+	d.readSchemes(root.get("securityDefinitions"))
 	for _, r := range d.Routes { // a service that checks the header by itself declares no scheme
 		d.KeyHeader = cmp.Or(d.KeyHeader, r.keyHeader())
 	}
-	return d
+	if s.err != nil {
+		return Document{}, s.err
+	}
+	return d, nil
 }
 
-func (d *Document) readSchemes(schemes openapi3.SecuritySchemes) {
-	for _, name := range slices.Sorted(maps.Keys(schemes)) {
-		switch s := schemes[name].Value; {
-		case s.Flows != nil && s.Flows.Password != nil:
-			d.TokenPath = "/" + strings.TrimPrefix(originPattern.ReplaceAllString(s.Flows.Password.TokenURL, ""), "/")
-		case strings.EqualFold(s.Scheme, "basic"):
+func basesOf(root node) (bases []string) {
+	var urls []string
+	if base := root.text("basePath"); base != "" {
+		urls = append(urls, "/"+strings.TrimPrefix(base, "/"))
+	}
+	for _, server := range root.list("servers") {
+		urls = append(urls, server.text("url"))
+	}
+	for _, url := range urls {
+		if base := strings.TrimSuffix(originPattern.ReplaceAllString(url, ""), "/"); strings.HasPrefix(base, "/") && !strings.Contains(base, "{") {
+			bases = append(bases, base)
+		}
+	}
+	return append(slices.Compact(bases), "")
+}
+
+func routesOf(root node) (routes []*Route) {
+	paths := root.get("paths")
+	for _, path := range paths.keys() {
+		item := paths.get(path)
+		for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete} {
+			if o := item.get(strings.ToLower(method)); o.object() != nil {
+				r := &Route{Method: method, Path: path, parameters: slices.Concat(item.list("parameters"), o.list("parameters"))}
+				r.readBody(o, root)
+				routes = append(routes, r)
+			}
+		}
+	}
+	return routes
+}
+
+// readBody chooses the media type. Swagger lists a body, or the fields of a form, among the parameters.
+func (r *Route) readBody(operation, root node) {
+	preferJSON := func(types []string) string { return types[max(0, slices.Index(types, jsonType))] }
+	if content := operation.get("requestBody").get("content"); len(content.object()) > 0 {
+		r.mediaType = preferJSON(content.keys())
+		r.media = content.get(r.mediaType)
+	} else if bodies := r.parametersIn("body"); len(bodies) > 0 {
+		r.mediaType, r.media = preferJSON(consumedTypes(operation, root)), bodies[0]
+	} else if len(r.parametersIn("formData")) > 0 {
+		r.mediaType = formType
+	}
+}
+
+// consumedTypes returns Swagger's media types from the first place that has some.
+func consumedTypes(places ...node) (types []string) {
+	for _, place := range places {
+		for _, name := range place.dataList("consumes") {
+			types = append(types, fmt.Sprint(name))
+		}
+		if len(types) > 0 {
+			return types
+		}
+	}
+	return []string{jsonType}
+}
+
+func (d *Document) readSchemes(schemes node) {
+	for _, name := range schemes.keys() {
+		s := schemes.get(name)
+		tokenURL, isInHeader := s.get("flows").get("password").text("tokenUrl"), s.text("in") == "header"
+		if s.text("flow") == "password" {
+			tokenURL = s.text("tokenUrl")
+		}
+		switch {
+		case tokenURL != "":
+			d.TokenPath = "/" + strings.TrimPrefix(originPattern.ReplaceAllString(tokenURL, ""), "/")
+		case strings.EqualFold(s.text("scheme"), "basic"), s.text("type") == "basic":
 			d.HasBasicLogin = true
-		case s.In == openapi3.ParameterInHeader && !strings.EqualFold(s.Name, "Authorization"):
-			d.KeyHeader = cmp.Or(d.KeyHeader, s.Name)
-		case s.In == openapi3.ParameterInHeader && !strings.Contains(s.Description, "Bearer"): // OpenAPI has no field for the prefix
-			d.TokenPrefix = strings.Trim(prefixPattern.FindString(s.Description), `"' `)
+		case isInHeader && !strings.EqualFold(s.text("name"), "Authorization"):
+			d.KeyHeader = cmp.Or(d.KeyHeader, s.text("name"))
+		case isInHeader && !strings.Contains(s.text("description"), "Bearer"): // OpenAPI has no field for the prefix
+			d.TokenPrefix = strings.Trim(prefixPattern.FindString(s.text("description")), `"' `)
 		}
 	}
 }

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/getkin/kin-openapi/openapi3"
 )
 
 // maxValues limits one request, because a few schemas that refer to each other can describe billions of fields.
@@ -21,46 +19,50 @@ type generator struct {
 	Choice
 	route *Route
 	// open holds the schemas whose values are being made. One that contains itself ends there.
-	open       []*openapi3.Schema
-	valueCount int
+	open                  []node
+	valueCount, fillCount int
 }
 
 func (g *generator) takesExamples() bool { return g.Style != MadeUp && g.Nth == 0 }
 
 // value returns a value for a schema, as encoding/json would decode it, or nil if the field is to be left out.
-func (g *generator) value(name string, ref *openapi3.SchemaRef) any {
-	s := cmp.Or(cmp.Or(ref, &openapi3.SchemaRef{}).Value, &openapi3.Schema{})
-	if g.valueCount++; g.valueCount > maxValues || slices.Contains(g.open, s) {
+func (g *generator) value(name string, s node) any {
+	if g.valueCount++; g.valueCount > maxValues || slices.ContainsFunc(g.open, s.isSameObject) {
 		return nil
 	}
 	g.open = append(g.open, s)
 	defer func() { g.open = g.open[:len(g.open)-1] }()
-	choices := slices.DeleteFunc(slices.Concat(s.OneOf, s.AnyOf), func(c *openapi3.SchemaRef) bool { return c.Value == nil || c.Value.Type.Is("null") })
-	isNumber := s.Type.Includes(openapi3.TypeInteger) || s.Type.Includes(openapi3.TypeNumber)
+	choices := slices.DeleteFunc(slices.Concat(s.list("oneOf"), s.list("anyOf")), func(c node) bool { return c.text("type") == "null" })
+	enum := s.dataList("enum")
+	isNumber := s.includes("type", "integer") || s.includes("type", "number")
 	switch {
 	case isNumber && g.isSupply(name):
 		return numberWithin(s, largeSupply)
-	case s.Example != nil && g.takesExamples():
-		return s.Example
-	case s.Default != nil && !isNumber && s.Items == nil:
-		return s.Default
-	case len(s.Enum) > 0:
-		return s.Enum[g.choiceAmong(len(s.Enum))]
-	case len(s.AllOf)+len(s.Properties) > 0:
+	case s.example() != nil && g.takesExamples():
+		return s.example()
+	case s.data("default") != nil && !isNumber && s.data("items") == nil:
+		return s.data("default")
+	case s.data("const") != nil:
+		return s.data("const")
+	case len(enum) > 0:
+		return enum[g.choiceAmong(len(enum))]
+	case partCount(s) > 0:
 		return g.object(name, s)
 	case len(choices) > 0:
 		return g.value(name, choices[0])
-	case s.Type.Includes(openapi3.TypeArray):
-		return slices.DeleteFunc([]any{g.value(name, s.Items)}, func(v any) bool { return v == nil })
-	case s.Type.Includes(openapi3.TypeObject), name == "":
+	case s.includes("type", "array"):
+		return slices.DeleteFunc([]any{g.value(name, s.get("items"))}, func(v any) bool { return v == nil })
+	case s.includes("type", "object"), name == "":
 		return map[string]any{}
-	case s.Type.Includes(openapi3.TypeBoolean):
+	case s.includes("type", "boolean"):
 		return activePattern.MatchString(name)
 	case isNumber:
 		return numberWithin(s, float64(1+g.Nth))
 	}
 	return g.textFor(name, s)
 }
+
+func partCount(s node) int { return len(s.dataList("allOf")) + len(s.get("properties").object()) }
 
 // choiceAmong avoids the first value for a change, because a new order usually has that one already. The last attempt
 // at a creation takes the second value, because the other fields may not fit the first.
@@ -74,36 +76,36 @@ func (g *generator) choiceAmong(count int) int {
 	return 0
 }
 
-func (g *generator) object(name string, s *openapi3.Schema) any {
+func (g *generator) object(name string, s node) any {
 	fields := map[string]any{}
-	for _, part := range s.AllOf {
+	for _, part := range s.list("allOf") {
 		value := g.value(name, part)
 		more, isObject := value.(map[string]any)
-		if !isObject && len(s.AllOf)+len(s.Properties) == 1 {
+		if !isObject && partCount(s) == 1 {
 			return value
 		}
 		maps.Copy(fields, more)
 	}
-	for _, field := range slices.Sorted(maps.Keys(s.Properties)) {
+	for _, field := range s.get("properties").keys() {
 		if !g.sends(s, field) {
 			continue
 		}
-		if value := g.value(field, s.Properties[field]); value != nil {
+		if value := g.value(field, s.get("properties").get(field)); value != nil {
 			fields[field] = value
 		}
 	}
 	return fields
 }
 
-func (g *generator) sends(s *openapi3.Schema, field string) bool {
-	switch property := s.Properties[field].Value; {
-	case property == nil, property.ReadOnly:
+func (g *generator) sends(s node, field string) bool {
+	switch property := s.get("properties").get(field); {
+	case property.object() == nil, property.isTrue("readOnly"):
 		return false
-	case slices.Contains(s.Required, field):
+	case s.includes("required", field):
 		return true
 	case switchPattern.MatchString(field):
 		return false
-	case len(s.Required) == 0: // many generators mark nothing as required, and describe a request by its row
+	case len(s.dataList("required")) == 0: // many generators mark nothing as required, and describe a request by its row
 		return g.Style != OnlyRequired || field != "id"
 	}
 	return g.Style != OnlyRequired
@@ -124,11 +126,13 @@ func (g *generator) isSupply(name string) bool {
 	return supplyPattern.MatchString(name) || supplyRoutePattern.MatchString(g.route.Path+" "+name)
 }
 
-func numberWithin(s *openapi3.Schema, n float64) float64 {
-	if s.Min != nil && s.ExclusiveMin {
-		n = max(n, math.Floor(*s.Min)+1)
+func numberWithin(s node, n float64) float64 {
+	lowest := s.number("minimum", math.Inf(-1))
+	excluded := s.number("exclusiveMinimum", math.Inf(-1))
+	if s.isTrue("exclusiveMinimum") { // that is the spelling before OpenAPI 3.1
+		excluded = lowest
 	}
-	return min(max(n, *cmp.Or(s.Min, &n)), *cmp.Or(s.Max, new(math.MaxFloat64)))
+	return min(max(n, lowest, math.Floor(excluded)+1), s.number("maximum", math.MaxFloat64))
 }
 
 // sampleFor returns a text for a format and a name. N stands for the number of the request. The hosts can never be real.
@@ -148,15 +152,15 @@ func sampleFor(format, name string) string {
 	return "sampleN"
 }
 
-func (g *generator) textFor(name string, s *openapi3.Schema) string {
+func (g *generator) textFor(name string, s node) string {
 	const maxLength = 1000
-	text := strings.ReplaceAll(sampleFor(s.Format, name), "N", strconv.Itoa(1+g.Nth))
-	if matches, err := regexp.MatchString(s.Pattern, text); err == nil && !matches {
-		parsed, _ := syntax.Parse(s.Pattern, syntax.Perl) // it has just compiled
+	text := strings.ReplaceAll(sampleFor(s.text("format"), name), "N", strconv.Itoa(1+g.Nth))
+	if matches, err := regexp.MatchString(s.text("pattern"), text); err == nil && !matches {
+		parsed, _ := syntax.Parse(s.text("pattern"), syntax.Perl) // it has just compiled
 		text = shortestMatch(parsed)
 	}
-	text += strings.Repeat(cmp.Or(text, "x")[max(0, len(text)-1):], max(0, int(min(s.MinLength, maxLength))-len(text)))
-	return text[:min(uint64(len(text)), *cmp.Or(s.MaxLength, new(uint64(maxLength))))]
+	text += strings.Repeat(cmp.Or(text, "x")[max(0, len(text)-1):], max(0, int(min(max(0, s.number("minLength", 0)), maxLength))-len(text)))
+	return text[:int(min(float64(len(text)), max(0, s.number("maxLength", maxLength))))]
 }
 
 func shortestMatch(r *syntax.Regexp) (text string) {

@@ -41,6 +41,17 @@ func collectionOf(path string) string {
 	return verbPattern.ReplaceAllString(parameterPattern.ReplaceAllString(path, "{}"), "")
 }
 
+// collection holds a route's [collectionOf], and the stem of its last word. Each slot is compared with those of all routes.
+type collection struct{ path, word string }
+
+func collectionsOf(routes []*openapi.Route) map[*openapi.Route]collection {
+	collections := map[*openapi.Route]collection{}
+	for _, r := range routes {
+		collections[r] = collection{collectionOf(r.Path), stem(path.Base(collectionOf(r.Path)))}
+	}
+	return collections
+}
+
 // valueFor returns the template for a slot that refers to something which another route creates or lists, or "".
 func (f flow) valueFor(slot openapi.Slot) string {
 	match := referencePattern.FindStringSubmatch(letters(slot.Name))
@@ -76,12 +87,12 @@ func (f flow) providersOf(slot openapi.Slot, thing string) (routes []*openapi.Ro
 	}) {
 		routes = append(routes, f.account.registration)
 	}
+	parent, own := collectionOf(slot.Parent), f.collections[f.call.route].path
 	for _, method := range []string{http.MethodPost, http.MethodGet} {
 		for _, r := range f.Document.Routes {
-			collection := collectionOf(r.Path)
-			word := stem(path.Base(collection))
-			isNamed, isParent := word != "" && strings.HasSuffix(thing, word), slot.IsInPath && collection == collectionOf(slot.Parent)
-			if isOther := r.Method == method && collection != collectionOf(f.call.route.Path); isOther && (isNamed || isParent) {
+			c := f.collections[r]
+			isNamed, isParent := c.word != "" && strings.HasSuffix(thing, c.word), slot.IsInPath && c.path == parent
+			if isOther := r.Method == method && c.path != own; isOther && (isNamed || isParent) {
 				routes = append(routes, r)
 			}
 		}

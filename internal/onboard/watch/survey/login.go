@@ -68,7 +68,7 @@ func (s *survey) logIn() {
 func (s *survey) promoteIfForbidden() bool {
 	a, isForbidden := &s.account, false
 	for key, c := range s.callByKey {
-		if c.HasEvent && !slices.Contains(a.calls, c) {
+		if s.mayBeOrder(c) {
 			return false
 		}
 		isLockedOut := key.route == a.login && !c.hasWorked()

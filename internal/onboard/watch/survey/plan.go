@@ -19,7 +19,7 @@ type Plan struct {
 	Steps []manifest.Request
 	// Requests begins with the one that creates an order, and is empty if no route was seen to do that.
 	Requests []manifest.Request
-	// LeftOut has a sentence for each other writing route. Warnings are about those that change the orders without an event.
+	// LeftOut has sentences on the other writing routes. Warnings are about those that change the orders without an event.
 	LeftOut, Warnings []string
 	// Refused takes the place of the requests. It ends with the likeliest request for an order, and Refusal is the service's answer to that.
 	Refused []manifest.SetupStep
@@ -62,13 +62,8 @@ var (
 
 // likeliestOrder prefers a call with an event. The event of a service without an outbox table may just not have come yet.
 func (s *survey) likeliestOrder(calls []*call) *call {
-	rank := func(c *call) (n int) {
-		for _, holds := range []bool{c.HasEvent, !slices.Contains(s.account.calls, c), !c.IsTransition, orderPattern.MatchString(collectionOf(c.route.Path)), stageOf(c.route) == 0} {
-			if n *= 2; holds {
-				n++
-			}
-		}
-		return n
+	rank := func(c *call) int {
+		return rankOf(c.HasEvent, !slices.Contains(s.account.calls, c), !c.IsTransition, orderPattern.MatchString(s.collections[c.route].path), stageOf(c.route) == 0)
 	}
 	if len(calls) == 0 {
 		return nil
@@ -81,7 +76,9 @@ func (s *survey) likeliestOrder(calls []*call) *call {
 func (s *survey) plan(routes []*openapi.Route) (p Plan) {
 	var calls []*call
 	for _, r := range routes {
-		calls = append(calls, s.callByKey[callKey{r, 0}])
+		if c := s.callByKey[callKey{r, 0}]; c != nil {
+			calls = append(calls, c)
+		}
 	}
 	refused := s.likeliestOrder(slices.DeleteFunc(slices.Clone(calls), func(c *call) bool { return c.hasWorked() || c.route.Method != http.MethodPost }))
 	place := s.likeliestOrder(slices.DeleteFunc(slices.Clone(calls), func(c *call) bool {
@@ -98,12 +95,30 @@ func (s *survey) plan(routes []*openapi.Route) (p Plan) {
 		p.Refused, p.Refusal = attempt.UpToFirstOrder(), refused.Refusal+s.whyNotLoggedIn(refused)
 		p.IsRequestWrong = refused.Status >= http.StatusBadRequest && refused.Status < http.StatusInternalServerError
 	}
+	s.listLeftOut(&p, place, used)
+	return p
+}
+
+// listLeftOut only counts the routes that were not tried, and most of a large document's refused ones.
+func (s *survey) listLeftOut(p *Plan, place *call, used []*call) {
+	untriedCount, refusedCount := 0, 0
 	for _, r := range s.Document.Routes {
-		if c := s.callByKey[callKey{r, 0}]; r.Writes() && !slices.Contains(used, c) {
+		switch c := s.callByKey[callKey{r, 0}]; {
+		case !r.Writes(), slices.Contains(used, c):
+		case c == nil && !sessionPattern.MatchString(r.Path):
+			untriedCount++
+		case c != nil && !c.hasWorked() && len(p.LeftOut) >= batchSize:
+			refusedCount++
+		default:
 			p.leaveOut(r, c, place)
 		}
 	}
-	return p
+	if refusedCount > 0 {
+		p.LeftOut = append(p.LeftOut, fmt.Sprintf("The service refused %d more of the writing routes.", refusedCount))
+	}
+	if untriedCount > 0 {
+		p.LeftOut = slices.Insert(p.LeftOut, 0, fmt.Sprintf("init did not try %d of the writing routes, which seemed less likely. Send those that matter with --record.", untriedCount))
+	}
 }
 
 // takeRequests puts the order's request into the plan, with what it needs and what follows it. It returns those calls.
@@ -144,10 +159,8 @@ func (c *call) table() string { return slices.Concat(c.AddedTo, c.Changed)[0] }
 func (p *Plan) leaveOut(r *openapi.Route, c, place *call) {
 	why := "it had no event"
 	switch {
-	case c == nil && sessionPattern.MatchString(r.Path):
-		why = "it was not tried, because it could end the login"
 	case c == nil:
-		why = fmt.Sprintf("only %d routes are tried", maxRoutes)
+		why = "it was not tried, because it could end the login"
 	case !c.hasWorked():
 		why = "the service " + answeredPattern.ReplaceAllString(c.Refusal, "answered ")
 	case c.HasEvent:

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/openapi"
@@ -15,9 +15,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
-
-// maxRoutes limits the writing routes that are tried.
-const maxRoutes = 200
 
 // Reply is what a request has done.
 type Reply struct {
@@ -68,45 +65,30 @@ type survey struct {
 	accepted []*call
 	values   map[string]string
 	account  account
+	// collections has the collection of each route.
+	collections map[*openapi.Route]collection
+	deadline    time.Time
 }
 
 // Run tries the routes. It changes the service's rows, so the plan is meant for a new start.
 func Run(service Service) Plan {
 	s := &survey{Service: service, callByKey: map[callKey]*call{}, values: map[string]string{}}
+	s.collections, s.deadline = collectionsOf(s.Document.Routes), time.Now().Add(MaxTime)
 	s.logIn()
-	var changes, deletions []*openapi.Route
-	for _, r := range s.Document.Routes {
-		switch {
-		case !r.Writes(), sessionPattern.MatchString(r.Path), len(changes)+len(deletions) == maxRoutes:
-		case r.Method == http.MethodDelete:
-			deletions = append(deletions, r)
-		default:
-			changes = append(changes, r)
-		}
-	}
-	slices.SortStableFunc(changes, func(a, b *openapi.Route) int { return stageOf(a) - stageOf(b) })
+	changes, deletions := likeliestFirst(s.Document.Routes)
 	if s.tryAll(changes); s.promoteIfForbidden() {
 		s.tryAll(changes)
 	}
-	for _, r := range slices.Backward(deletions) { // a part goes before the whole
+	for r := range s.pass(deletions) {
 		s.ensure(callKey{r, 0})
 	}
 	return s.plan(slices.Concat(changes, deletions))
 }
 
-// stageOf returns a route's place in the usual life of an order, which is 0 for one that takes no id.
-func stageOf(r *openapi.Route) int {
-	stages := []string{`submit|confirm|approv|authori|accept|assign`, `pay|captur|start`, `ship|dispatch|fulfil`, `deliver|complet|finish`, `refund|return|cancel|reject|close|archiv|deactivat|block|freez`}
-	if !strings.Contains(r.Path, "{") {
-		return 0
-	}
-	return 2 + slices.IndexFunc(stages, func(words string) bool { return regexp.MustCompile(`\}.*(` + words + `)`).MatchString(r.Path) })
-}
-
 // tryAll tries the routes that take an id again if a creation has worked only at a later attempt.
 func (s *survey) tryAll(routes []*openapi.Route) {
 	for {
-		for _, r := range routes {
+		for r := range s.pass(routes) {
 			s.ensure(callKey{r, 0})
 		}
 		acceptedCount := len(s.accepted)
@@ -119,9 +101,9 @@ func (s *survey) tryAll(routes []*openapi.Route) {
 
 // retryCreations sends the refused ones again, because an order may need stock or a cart that its request does not name.
 func (s *survey) retryCreations(routes []*openapi.Route) {
-	for _, r := range routes {
+	for r := range s.pass(routes) {
 		key, earlier := callKey{r, 0}, slices.Clone(s.accepted)
-		if !s.callByKey[key].hasWorked() && stageOf(r) == 0 {
+		if first := s.callByKey[key]; first != nil && !first.hasWorked() && stageOf(r) == 0 {
 			if c := s.try(key); c.hasWorked() {
 				c.needs, s.callByKey[key] = append(c.needs, slices.DeleteFunc(earlier, func(e *call) bool { return len(e.Changed) == 0 })...), c
 			}
@@ -129,20 +111,21 @@ func (s *survey) retryCreations(routes []*openapi.Route) {
 	}
 }
 
-// ensure returns the call for a key, and makes it unless that has been tried. It returns nil for a call that would need itself.
+// ensure returns the call for a key, and makes it unless that has been tried. It returns nil for a call that would need itself,
+// and when the time is up.
 func (s *survey) ensure(key callKey) *call {
-	if _, isTried := s.callByKey[key]; !isTried {
+	if _, isTried := s.callByKey[key]; !isTried && time.Now().Before(s.deadline) {
 		s.callByKey[key] = nil
 		s.callByKey[key] = s.try(key)
 	}
 	return s.callByKey[key]
 }
 
-// try sends one style after the other. It returns the call that has worked, or else the first that has found its route.
+// try sends one style after the other. It returns the call that has worked, or else the refusal that tells most.
 func (s *survey) try(key callKey) (refused *call) {
-	isSent := map[string]bool{}
+	isSent, styles := map[string]bool{}, s.stylesFor(key)
 	for _, base := range s.Document.Bases {
-		for _, style := range []openapi.Style{openapi.AsDocumented, openapi.OnlyRequired, openapi.MadeUp} {
+		for _, style := range styles {
 			c := s.prepare(key, base, style)
 			if isSent[request.Text(c.request)] {
 				continue
@@ -153,12 +136,52 @@ func (s *survey) try(key callKey) (refused *call) {
 				s.accepted = append(s.accepted, c)
 				return c
 			}
-			if refused == nil || refused.Status == http.StatusNotFound && c.Status != http.StatusNotFound {
+			if c.tellsMoreThan(refused) {
 				refused = c
 			}
 		}
 	}
 	return refused
+}
+
+// tellsMoreThan compares two refused calls. It prefers one that has found its route, and one with real ids to a bare example.
+func (c *call) tellsMoreThan(earlier *call) bool {
+	if earlier == nil || len(c.needs) > len(earlier.needs) {
+		return true
+	}
+	return earlier.Status == http.StatusNotFound && c.Status != http.StatusNotFound
+}
+
+// stylesFor begins with the document's example as it is, unless its ids must be replaced. The account's routes need its own password.
+func (s *survey) stylesFor(key callKey) []openapi.Style {
+	styles := []openapi.Style{openapi.AsDocumented, openapi.OnlyRequired, openapi.MadeUp}
+	if key.nth > 0 || !key.route.HasExample() || key.route == s.account.registration {
+		return styles
+	}
+	switch {
+	case key.route == s.account.login:
+		return append(styles, openapi.Verbatim)
+	case s.needsOwnIDs(key):
+		return slices.Insert(styles, 1, openapi.Verbatim)
+	}
+	return slices.Insert(styles, 0, openapi.Verbatim)
+}
+
+// needsOwnIDs reports whether a route's example refers to what may be the order, or has the very id that another call has made.
+// As it is, the service may accept it now, and it would still not work for the next order or after a new start.
+func (s *survey) needsOwnIDs(key callKey) bool {
+	verbatim := s.prepare(key, "", openapi.Verbatim)
+	for _, need := range s.prepare(key, "", openapi.AsDocumented).needs {
+		if s.mayBeOrder(need) && !slices.Contains(verbatim.needs, need) {
+			return true
+		}
+		for name := range need.request.Save {
+			if strings.Contains(verbatim.request.Body, s.values[name]) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // mayHavePrepared reports whether a creation may have worked only because an earlier call had added rows that its request does
