@@ -17,7 +17,8 @@ import (
 type (
 	Target         = manifest.Target         // an outbox that can be tested
 	Manifest       = manifest.Manifest       // the file that a user writes
-	Command        = manifest.Command        // a command that the harness runs once and waits for
+	Command        = manifest.Command        // a command that is no role
+	Settings       = manifest.Settings       // a file from which a process gets variables
 	Schema         = manifest.Schema         // how the database of a trial is created
 	DatabaseServer = manifest.DatabaseServer // the kind of database, and its settings
 	Postgres       = manifest.Postgres       // the settings of the PostgreSQL server

@@ -34,6 +34,7 @@ func initParts() []initPart {
 		{watch.Requests, "take the requests from a `FILE`: the HAR file of a browser or an end-to-end test, an .http file, or an OpenAPI document", "", ""},
 		{watch.Order, "like --request, as `TEXT`: POST /orders and a body, or sql followed by statements, or stdio", "", ""},
 		{watch.Service, "a side service such as a cache or a mock, as `PORT=COMMAND`: the port at which your service expects it, and a command that listens on {{.Port}}; the flag may be repeated", "", ""},
+		{watch.EnvFile, "give the processes the variables of this `FILE`, in place of those in .env; the flag may be repeated", "", ""},
 		{watch.Ready, "`WHEN` the service is ready: GET /path, port, or log followed by a regular expression (default: port)", "", ""},
 		// The consumers are read first, because a schema may name one.
 		{watch.Consumer, "the `COMMAND` that starts your consumer, in place of those in the compose file or the Procfile; for several, repeat the flag with NAME:COMMAND", "", ""},

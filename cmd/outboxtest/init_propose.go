@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/dialogue"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 )
 
@@ -19,6 +20,9 @@ import (
 func (c *initCommand) propose(ctx context.Context) (canStart bool, err error) {
 	lacks := func(part watch.Part) bool { return slices.Contains(c.service.Finish(), part.Key()) }
 	proposesStart, proposesRequests := lacks(watch.Start), lacks(watch.Request) && !c.service.HasGivenDocument()
+	if err := c.service.CheckComposeFiles(); err != nil {
+		return false, exit.BadInput("%v", err)
+	}
 	lines := c.service.Propose()
 	if err := c.askForMissing(ctx, watch.Start); err != nil || lacks(watch.Start) {
 		return false, err

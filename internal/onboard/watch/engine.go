@@ -12,7 +12,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/servers/database/engines"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // This file finds out which kind of database a service needs.
@@ -72,7 +71,7 @@ func (in *Init) setDatabase(ctx context.Context, kind databases.Kind, why string
 		in.Draft.Note(databaseKindKey, "%s", why)
 	}
 	if dialect := databases.Of(kind).Dialect; dialect != in.Folder.Dialect {
-		in.Folder, err = hints.ReadFor(ctx, manifest.Folder(in.dir), dialect)
+		in.Folder, err = hints.ReadFor(ctx, in.dir, dialect)
 		clear(in.foundEnv)
 		in.renewProposals()
 	}

@@ -72,7 +72,7 @@ func TestVariablesLeadToMySQL(t *testing.T) {
 	files := map[string]string{".env": "DSN=clerk:hunter2@tcp(localhost:3306)/shop\nMYSQL_HOST=db\nMYSQL_PORT=5506\nMYSQL_DATABASE=shop\nPGHOST=db"}
 	for isolates, want := range map[bool]string{
 		false: "{{.Database.User}}:{{.Database.Password}}@tcp({{.Database.Addr}})/{{.Database.Name}} {{.Database.Host}} {{.Database.Port}} {{.Database.Name}} ",
-		true:  "clerk:outboxtest@tcp(localhost:3306)/shop db {{.Database.Port}} shop ", // no client is known by the port 5506
+		true:  "clerk:hunter2@tcp(localhost:3306)/shop db {{.Database.Port}} shop db", // no client is known by the port 5506
 	} {
 		in := preparedInit(t, isolates, files)
 		in.Draft.Manifest.Database.Kind = string(databases.MySQL)
@@ -80,7 +80,7 @@ func TestVariablesLeadToMySQL(t *testing.T) {
 		in.addAddressVariables()
 		var got []string
 		for _, name := range []string{"DSN", "MYSQL_HOST", "MYSQL_PORT", "MYSQL_DATABASE", "PGHOST"} {
-			got = append(got, in.env()[name].value)
+			got = append(got, in.envOf("app")[name].value)
 		}
 		if strings.Join(got, " ") != want {
 			t.Errorf("with isolate: %t, the values are %q, want %s", isolates, got, want)

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -12,14 +13,17 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // variable is an environment variable of the service's processes.
-type variable struct{ value, why string }
+type variable struct {
+	value, why string
+	// origin is the file that has this very value, or zero.
+	origin hints.Origin
+}
 
 // roleOnlyPattern matches the templates that a migration command cannot use.
 var roleOnlyPattern = regexp.MustCompile(`\{\{\s*\.(App|Broker|Port|Topic|Stream|Instance|Index|Files)\b`)
@@ -30,12 +34,13 @@ func (in *Init) applyEnv() {
 	in.useGivenBinaries()
 	defer in.useRebuiltBinaries()
 	in.applyProposals()
-	in.applyEnvTo(manifest.RoleApp, in.envOf(manifest.RoleApp), m.App.Start, &m.App.Env)
-	in.applyEnvTo(manifest.RoleRelay, in.envOf(manifest.RoleRelay), m.Relay.Start, &m.Relay.Env)
-	in.applyEnvTo(string(Schema), forMigration(in.envOf(string(Schema))), m.Schema.Run, &m.Schema.Env)
+	m.App.Settings, m.App.Env = in.keysFor(manifest.RoleApp, manifest.RoleApp, in.envOf(manifest.RoleApp), m.App.Start)
+	m.Relay.Settings, m.Relay.Env = in.keysFor(manifest.RoleRelay, manifest.RoleRelay, in.envOf(manifest.RoleRelay), m.Relay.Start)
+	m.Schema.Settings, m.Schema.Env = in.keysFor(string(Schema), string(Schema), forMigration(in.envOf(string(Schema))), m.Schema.Run)
 	manifest.ChangeConsumers(m, func(key string, c *manifest.Consumer) {
-		if in.applyEnvTo(key, in.envOf(key), c.Start, &c.Env); c.Database != nil {
-			in.applyEnvTo(manifest.ConsumerProgram{Key: key}.SchemaKey(), forMigration(in.envOf(key)), c.Database.Schema.Run, &c.Database.Schema.Env)
+		if c.Settings, c.Env = in.keysFor(key, key, in.envOf(key), c.Start); c.Database != nil {
+			schema := &c.Database.Schema
+			schema.Settings, schema.Env = in.keysFor(manifest.ConsumerProgram{Key: key}.SchemaKey(), key, forMigration(in.envOf(key)), schema.Run)
 		}
 	})
 	in.applySweepers()
@@ -44,7 +49,7 @@ func (in *Init) applyEnv() {
 // envOf returns the variables of the program with this key. What is set for it alone replaces what is set for all.
 func (in *Init) envOf(key string) map[string]variable {
 	env := in.env()
-	maps.Copy(env, in.variablesFromFiles(key))
+	in.addFromFiles(env, in.settingsWithPort(key))
 	maps.Copy(env, in.givenEnvByKey[""])
 	if faults.Role(key).Base() == faults.Consumer {
 		maps.Copy(env, in.appAddressEnv)
@@ -65,12 +70,12 @@ func (in *Init) leadConsumersToApp() {
 	lead := func(text string) string { return usual.ReplaceAllLiteralString(text, "{{.App.Addr}}") }
 	for _, s := range in.Folder.Settings {
 		if usual.MatchString(s.Value) && in.env()[s.Name].value == "" {
-			in.appAddressEnv[s.Name] = variable{lead(s.PublicValue()), s.Source + " has the app's address in this variable."}
+			in.appAddressEnv[s.Name] = variable{value: lead(s.PublicValue()), why: s.Source + " has the app's address in this variable."}
 		}
 	}
 	for name, v := range in.givenEnvByKey[""] {
 		if usual.MatchString(v.value) {
-			in.appAddressEnv[name] = variable{lead(v.value), v.why}
+			in.appAddressEnv[name] = variable{value: lead(v.value), why: v.why}
 		}
 	}
 	manifest.ChangeConsumers(&in.Draft.Manifest, func(key string, c *manifest.Consumer) {
@@ -81,28 +86,29 @@ func (in *Init) leadConsumersToApp() {
 			in.ownEnvByRole[key][name] = lead(value)
 		}
 		for name, v := range in.givenEnvByKey[key] {
-			in.givenEnvByKey[key][name] = variable{lead(v.value), v.why}
+			in.givenEnvByKey[key][name] = variable{value: lead(v.value), why: v.why}
 		}
 	})
 }
 
-func (in *Init) applyEnvTo(key string, variables map[string]variable, command []string, target *map[string]string) {
+// keysFor returns the keys settings and env for a command that has the files of a program.
+func (in *Init) keysFor(key, program string, variables map[string]variable, command []string) ([]manifest.Settings, map[string]string) {
 	if len(command) == 0 {
-		return
+		return nil, nil
 	}
-	env := map[string]string{}
-	set := func(name string, v variable) {
-		env[name] = v.value
-		in.Draft.Note(draft.Key(key+".env."+name), "%s", v.why)
+	for name, value := range in.ownEnvByRole[key] {
+		variables[name] = variable{value: value, why: "This belongs to the command."}
 	}
-	for name, v := range variables {
-		set(name, v)
+	if isJVMWithDefaultCompiler(command, variables) {
+		variables["JAVA_TOOL_OPTIONS"] = variable{value: "-XX:TieredStopAtLevel=1", why: "Each trial starts the JVM again, and with this flag a start takes about half the processor time."}
 	}
-	maps.Copy(env, in.ownEnvByRole[key])
-	if isJVMWithDefaultCompiler(command, env) {
-		set("JAVA_TOOL_OPTIONS", variable{"-XX:TieredStopAtLevel=1", "Each trial starts the JVM again, and with this flag a start takes about half the processor time."})
+	p, _ := in.processOf(program)
+	if program == manifest.RoleApp && !p.IsDeployed && !in.isGiven[EnvFile.Key()] {
+		p = in.Folder.Dotenv
+	} else if !p.IsDeployed {
+		p = hints.Proposal{}
 	}
-	*target = env
+	return in.referToFiles(key, variables, originsOf(p, in.settingsOf(program)))
 }
 
 var jvmSettingPattern = regexp.MustCompile(`\bJAVA_TOOL_OPTIONS=|-XX:TieredStopAtLevel=|-XX:[+-]TieredCompilation|-Xint\b`)
@@ -110,10 +116,10 @@ var jvmSettingPattern = regexp.MustCompile(`\bJAVA_TOOL_OPTIONS=|-XX:TieredStopA
 func isJava(command []string) bool { return len(command) > 0 && path.Base(command[0]) == "java" }
 
 // isJVMWithDefaultCompiler reports whether the command is java, and nobody has chosen its compiler or set JAVA_TOOL_OPTIONS.
-func isJVMWithDefaultCompiler(command []string, env map[string]string) bool {
+func isJVMWithDefaultCompiler(command []string, env map[string]variable) bool {
 	settings := slices.Concat(command, os.Environ())
-	for name, value := range env {
-		settings = append(settings, name+"="+value)
+	for name, v := range env {
+		settings = append(settings, name+"="+v.value)
 	}
 	return isJava(command) && !slices.ContainsFunc(settings, jvmSettingPattern.MatchString)
 }
@@ -134,7 +140,7 @@ func (in *Init) addVariable(name string, v variable) bool {
 // addAddressVariables leads the addresses in the folder's settings to the trial's servers. It returns the new names.
 func (in *Init) addAddressVariables() (names []string) {
 	for _, s := range slices.Concat(in.Folder.PortVariables(in.appPort()), in.Folder.Settings, in.Folder.SettingsFor(in.certainKind())) {
-		if s.Template != "" && in.addVariable(s.Name, variable{in.addressOf(s), s.Source + " has this variable."}) {
+		if s.Template != "" && in.addVariable(s.Name, fromFile(s, in.addressOf(s))) {
 			names = append(names, s.Name)
 		}
 	}
@@ -148,30 +154,38 @@ func (in *Init) addressOf(s hints.Setting) string {
 	case !m.Isolate, in.destination().Hints.NeedsTemplates, in.hasUnknownMySQLPort(s):
 	case unusableAddressPattern.MatchString(s.Value), strings.Contains(s.Template, "{{.Port}}"):
 	default:
-		return s.PublicValue()
+		return in.trialValueOf(s)
 	}
 	return s.Template
 }
 
-// variablesFromFiles returns the variables that the folder's files give to the program with this key.
-func (in *Init) variablesFromFiles(key string) map[string]variable {
-	env, settings := map[string]variable{}, in.settingsOf(key)
+// settingsWithPort is [Init.settingsOf] with a template in the variables that hold the process's own port.
+func (in *Init) settingsWithPort(key string) []hints.Setting {
+	settings := in.settingsOf(key)
 	// The process then listens where the harness expects it, also if the user's request has the port of the host.
 	if p, _ := in.processOf(key); p.Port != 0 && (key == manifest.RoleApp || !in.Draft.Manifest.Isolate) {
 		settings = slices.Concat(settings, hints.Folder{Settings: settings}.PortVariables(p.Port))
 	}
+	return settings
+}
+
+// addFromFiles keeps what init has found where a file has no value, and where only that leads the process to the trial's addresses.
+func (in *Init) addFromFiles(env map[string]variable, settings []hints.Setting) {
 	for _, s := range settings {
-		if value, ok := in.valueOf(s); ok {
-			env[s.Name] = variable{value, s.Source + " has this variable."}
+		_, isFound := in.foundEnv[s.Name]
+		yields := s.Value == "" || !in.Draft.Manifest.Isolate && s.Template == ""
+		if value, ok := in.valueOf(s); ok && (!isFound || !yields) {
+			env[s.Name] = fromFile(s, value)
 		}
 	}
-	return env
 }
 
 // valueOf returns false for a setting that the process must not get.
 func (in *Init) valueOf(s hints.Setting) (value string, ok bool) {
 	m := in.Draft.Manifest
 	switch {
+	case s.Value == "" && s.Origin.IsOwn() && m.Isolate:
+		return "", true
 	case s.Template != "":
 		value = in.addressOf(s)
 		return value, !in.destination().IsAbsent || !brokerPattern.MatchString(value)
@@ -180,8 +194,8 @@ func (in *Init) valueOf(s hints.Setting) (value string, ok bool) {
 	case !m.Isolate && (s.PointsOutside || outwardSettingPattern.MatchString(s.Name+"="+s.Value)):
 		return "", false
 	}
-	value = s.PublicValue()
-	// The manifest has the key of the user's requests anyway, and the service would refuse them with another.
+	value = in.trialValueOf(s)
+	// The service would refuse the key of the user's requests if it had another.
 	if own := manifest.Escape(s.Value); own != value && own != "" && slices.Contains(requestWordPattern.FindAllString(fmt.Sprint(m.App.Place, m.Setup), -1), own) {
 		return own, true
 	}
@@ -195,7 +209,7 @@ func (in *Init) isSetByFiles(name string) bool {
 		return slices.ContainsFunc(in.settingsOf(key), func(s hints.Setting) bool { return s.Name == name && s.Value != "" })
 	}
 	hasAll := has(manifest.RoleApp) && (m.Relay.InApp || has(manifest.RoleRelay))
-	return m.Isolate && hasAll && len(manifest.StartedConsumers(m)) == 0
+	return m.Isolate && hasAll && !slices.ContainsFunc(manifest.StartedConsumers(m), func(c manifest.ConsumerProgram) bool { return !has(c.Key) })
 }
 
 // addExampleVariables does what a README asks for first: it takes the example file as a whole. It reports whether that adds a variable.
@@ -241,8 +255,8 @@ func (in *Init) addVariablesThatLogNames(log string, mayGuess bool) (names []str
 			return s.Name == name || strings.Contains(name, "_") && strings.HasSuffix(s.Name, "_"+name)
 		} // a log omits the prefix
 		if i := slices.IndexFunc(in.Folder.Settings, isNamed); i >= 0 && m.Isolate {
-			name = in.Folder.Settings[i].Name
-			v.value, v.why = in.Folder.Settings[i].PublicValue(), fmt.Sprintf("%s It is in %s.", v.why, in.Folder.Settings[i].Source)
+			s := in.Folder.Settings[i]
+			name, v = s.Name, fromFile(s, cmp.Or(in.trialValueOf(s), s.PublicValue()))
 		} else if mayGuess && strings.Contains(name, "_") {
 			v.value = hints.TemplateFor(name, in.Database().Dialect, in.certainKind())
 		}

@@ -75,10 +75,10 @@ func (in *Init) surveyOptions() *SurveyOptions {
 	if !in.lacksRequests() {
 		return nil
 	}
-	o, env := in.survey, in.Draft.Manifest.App.Env
+	o, env := in.survey, in.envOf(manifest.RoleApp)
 	// The keys of other services have longer names, such as STRIPE_API_KEY.
 	if names := slices.DeleteFunc(slices.Sorted(maps.Keys(env)), func(name string) bool { return !openapi.IsKeyName(name) }); len(names) > 0 {
-		o.APIKey = env[slices.MinFunc(names, func(a, b string) int { return len(a) - len(b) })]
+		o.APIKey = env[slices.MinFunc(names, func(a, b string) int { return len(a) - len(b) })].value
 	}
 	return &o
 }

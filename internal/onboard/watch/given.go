@@ -27,6 +27,7 @@ const (
 	Setup      Part = "setup"
 	Order      Part = "order"
 	Service    Part = "service"
+	EnvFile    Part = "env-file"
 	Ready      Part = "ready"
 	Schema     Part = "schema"
 	Relay      Part = "relay"
@@ -91,6 +92,8 @@ func (in *Init) parse(part Part, text string) (err error) {
 		m.Setup = append(m.Setup, steps...)
 	case Service:
 		return in.parseService(text)
+	case EnvFile:
+		return in.addEnvFile(text)
 	case Ready:
 		m.App.Ready, err = parseReady(text)
 	case Schema:

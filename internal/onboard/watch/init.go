@@ -39,6 +39,8 @@ type Init struct {
 	foundEnv map[string]variable
 	// givenEnvByKey holds the variables of --env by the key of their program. Those for all programs have the empty key.
 	givenEnvByKey map[string]map[string]variable
+	// givenSettings are those of --env-file.
+	givenSettings []hints.Setting
 	// appAddressEnv holds the variables that lead the consumers to the app, if there is no isolation.
 	appAddressEnv map[string]variable
 	// ownEnvByRole holds the variables that stand before a role's command.
@@ -89,7 +91,7 @@ func NewInit(ctx context.Context, dir, name string) (*Init, error) {
 	if err != nil {
 		return nil, err
 	}
-	folder, err := hints.Read(ctx, manifest.Folder(dir))
+	folder, err := hints.Read(ctx, dir)
 	return &Init{
 		Draft:  draft.Draft{Manifest: manifest.Manifest{Name: name, Relay: manifest.Relay{InApp: true}}, Notes: map[draft.Key][]string{}},
 		Folder: folder, dir: dir, untriedSchemas: folder.Schemas, schemaBuildsByConsumer: map[string][]manifest.Command{},

@@ -62,7 +62,7 @@ func TestAFailedStartGetsOnlyTheVariablesThatItMayNeed(t *testing.T) {
 		if !strings.HasPrefix(env["DATABASE_URL"], "postgresql://") || (env["APP_JWT_SECRET"] != "") != isolates || strings.Contains(text, "hunter2") || strings.Contains(text, "PAYMENTS") {
 			t.Errorf("with isolation %v, the manifest is\n%s", isolates, text)
 		}
-		if adapted(t, in, failed); (in.Draft.Manifest.App.Env["PAYMENTS_ENABLED"] != "") != isolates {
+		if adapted(t, in, failed); (loaded(t, in).App.Env["PAYMENTS_ENABLED"] != "") != isolates {
 			t.Errorf("with isolation %v, a second failure leads to %v", isolates, in.Draft.Manifest.App.Env)
 		}
 		if why := adapted(t, in, failed); why != "" {

@@ -204,6 +204,10 @@ func matchCommand(candidates []hints.Proposal, command []string) (_ hints.Propos
 
 // settingsOf returns what the files set for the program with this key. A later setting replaces an earlier one.
 func (in *Init) settingsOf(key string) []hints.Setting {
+	return slices.Concat(in.proposedSettingsOf(key), in.givenSettings)
+}
+
+func (in *Init) proposedSettingsOf(key string) []hints.Setting {
 	if key == string(Schema) {
 		return slices.Concat(in.settingsOf(manifest.RoleApp), in.proposedSchema.Settings)
 	}
@@ -212,12 +216,15 @@ func (in *Init) settingsOf(key string) []hints.Setting {
 		return p.Settings
 	case key == manifest.RoleRelay, in.runsAppCommand(key): // it needs the app's database and broker
 		return slices.Concat(p.Settings, in.settingsOf(manifest.RoleApp))
+	case in.usesExample:
+		return slices.Concat(in.Folder.Example, in.Folder.Dotenv.Settings, p.Settings)
 	case isWhole:
 		return p.Settings
-	case in.usesExample:
-		return slices.Concat(in.Folder.Example, p.Settings)
+	case in.isGiven[EnvFile.Key()]:
+		return nil
 	}
-	return nil
+	// Without isolation a secret would get a stand-in, and that would hide the value which the service loads by itself.
+	return slices.DeleteFunc(slices.Clone(in.Folder.Dotenv.Settings), func(s hints.Setting) bool { return !in.Draft.Manifest.Isolate && !s.IsPlain() })
 }
 
 // runsAppCommand reports whether the consumer with this key is the app's own command with further arguments.

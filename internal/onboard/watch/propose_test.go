@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 func proposedInit(t *testing.T) (*Init, []Proposed) {
@@ -23,9 +24,9 @@ func proposedInit(t *testing.T) (*Init, []Proposed) {
 func TestTheFolderProposesEachProcessWithItsOwnSettings(t *testing.T) {
 	in, lines := proposedInit(t)
 	in.Prepare(true)
-	m := in.Draft.Manifest
+	m := loaded(t, in)
 	got := fmt.Sprintln(m.App.Start, m.App.Dir, m.App.Port, len(m.Build), m.App.Env["MODE"], m.Relay.Env, m.Schema.Run, m.Schema.Env["DB_URL"], m.Consumer, len(lines))
-	if want := "[../.outboxtest/bin/shop/api] shop 81 1 api map[MODE:relay] [goose up] postgres://a:outboxtest@db/a <nil> 6\n"; got != want {
+	if want := "[../.outboxtest/bin/shop/api] shop 81 1 api map[MODE:relay] [goose up] postgres://a:hunter2@db/a <nil> 6\n"; got != want {
 		t.Errorf("got  %swant %s", got, want)
 	}
 }
@@ -33,7 +34,7 @@ func TestTheFolderProposesEachProcessWithItsOwnSettings(t *testing.T) {
 func TestWithoutIsolationAProposalLeadsToNoOtherServer(t *testing.T) {
 	in, _ := proposedInit(t)
 	in.Prepare(false)
-	if m := in.Draft.Manifest; fmt.Sprint(m.App.Env, m.Schema.Run) != "map[DB_URL:{{.Database.URL}} MODE:api] []" {
+	if m := loaded(t, in); fmt.Sprint(m.App.Env, m.Schema.Run) != "map[DB_URL:{{.Database.URL}} MODE:api] []" {
 		t.Errorf("the manifest is\n%s", in.Draft.Render(""))
 	}
 }
@@ -45,7 +46,7 @@ func TestAGivenStartKeepsOnlyTheSettingsOfItsOwnService(t *testing.T) {
 			t.Fatal(err)
 		}
 		in.Prepare(true)
-		if m := in.Draft.Manifest; m.App.Env["MODE"] != mode || m.Relay.InApp != (mode == "") || len(m.App.Dir)+len(m.Build)+len(m.Schema.Run) > 0 {
+		if m := loaded(t, in); m.App.Env["MODE"] != mode || m.Relay.InApp != (mode == "") || len(m.App.Dir)+len(m.Build)+len(m.Schema.Run) > 0 {
 			t.Errorf("%s gets the manifest\n%s", command, in.Draft.Render(""))
 		}
 	}
@@ -63,4 +64,14 @@ func TestAProposedStartThatFailsIsFollowedByTheNext(t *testing.T) {
 	if !strings.HasSuffix(fmt.Sprint(tried), "./other]") || last.Failure.What != tried[0] || in.Draft.Manifest.App.Start[0] != tried[0] {
 		t.Errorf("after %q the failure is that of %s", tried, last.Failure.What)
 	}
+}
+
+// loaded returns the draft with the variables of its settings.
+func loaded(t *testing.T, in *Init) manifest.Manifest {
+	t.Helper()
+	target, err := in.Target()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return target.Manifest
 }

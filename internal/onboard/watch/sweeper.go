@@ -3,6 +3,7 @@ package watch
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
@@ -54,13 +55,12 @@ func (in *Init) applySweepers() {
 		key, host = manifest.RoleApp, &m.App.Process
 	}
 	host.Beside = nil
-	for _, p := range in.sweepers {
-		c := manifest.Command{Run: p.Command, Dir: p.Dir, Env: map[string]string{}}
-		for _, s := range p.Settings {
-			if value, ok := in.valueOf(s); ok && value != host.Env[s.Name] {
-				c.Env[s.Name] = value
-			}
-		}
+	for i, p := range in.sweepers {
+		c, env := manifest.Command{Run: p.Command, Dir: p.Dir}, map[string]variable{}
+		settings := slices.Concat(p.Settings, in.givenSettings)
+		in.addFromFiles(env, settings)
+		maps.Copy(env, in.givenEnvByKey[""])
+		c.Settings, c.Env = in.referToFiles(fmt.Sprintf("%s.beside[%d]", key, i), env, originsOf(p, settings))
 		host.Beside = append(host.Beside, c)
 		in.addBuilds(p.Build)
 		in.Draft.Note(draft.Key(key+".beside"), "These processes looked for work in a table of the orders, so they may repair what a crash leaves behind.")

@@ -7,6 +7,8 @@ type Command struct {
 	Run []string `yaml:"run"`
 	// Dir is the working directory, relative to the manifest. The default is the manifest's folder.
 	Dir string `yaml:"dir,omitempty"`
+	// Settings is like [Process.Settings].
+	Settings []Settings `json:",omitempty" yaml:"settings,omitempty"`
 	// Env holds extra environment variables for the command.
 	Env map[string]string `yaml:"env,omitempty"`
 }
@@ -21,6 +23,8 @@ type Schema struct {
 	Run []string `yaml:"run,omitempty"`
 	// Dir is the command's working directory, relative to the manifest.
 	Dir string `yaml:"dir,omitempty"`
+	// Settings is like [Process.Settings].
+	Settings []Settings `json:",omitempty" yaml:"settings,omitempty"`
 	// Env is added to the command's environment. Its values may contain the same templates as Run.
 	Env map[string]string `yaml:"env,omitempty"`
 	// ByApp means that the app creates the tables. The harness starts the app once on the template database, waits

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -39,21 +39,25 @@ func fillProcessFromComposeFile(t *Target, role string, p *Process, needsPort bo
 		f.add(key, "compose works only in a manifest that is loaded from a file; write image or dockerfile")
 		return false
 	}
-	file, err := compose.Read(yamlfile.ResolvePath(t.Dir, p.Compose))
-	if errors.Is(err, fs.ErrNotExist) {
+	path := yamlfile.ResolvePath(t.Dir, p.Compose)
+	file, err := compose.Read(path, compose.Refuse)
+	switch {
+	case errors.Is(err, compose.MissingFileError(path)):
 		f.add(key, "there is no file %s; paths start at the manifest's folder", p.Compose)
 		return false
-	} else if err != nil {
-		f.add(key, "%s cannot be read: %s", p.Compose, strings.Join(strings.Fields(err.Error()), " "))
+	case err != nil:
+		f.add(key, "%s cannot be read: %s", p.Compose, compose.Describe(err, t.Dir))
 		return false
-	}
-	s, ok := file.Service(p.Service, databases.Of(t.Database.Kind).Dialect, t.Broker.Kind, keysThatAreSet([]manifestKeyPresence{{"command", p.Start != nil}, {"working_dir", p.Dir != ""}})...)
-	if !ok {
+	case !slices.Contains(file.ServiceNames(), p.Service):
 		f.add(role+".service", "%s has no service %q; %s", p.Compose, p.Service, yamlfile.SuggestName(p.Service, file.ServiceNames()))
 		return false
 	}
+	s, err := file.Service(p.Service, databases.Of(t.Database.Kind).Dialect, t.Broker.Kind)
+	if err != nil {
+		f.add(key, "%s", compose.Describe(err, t.Dir))
+	}
 	name := fmt.Sprintf("service %s of %s", p.Service, p.Compose)
-	if s.Image == "" && s.Dockerfile == "" {
+	if s.Image == "" && !s.IsBuilt {
 		f.add(role+".service", "the %s has neither image nor build", name)
 	}
 	if p.Port == 0 && len(s.Ports) > 1 && needsPort {
@@ -70,7 +74,7 @@ func fillProcessFromComposeFile(t *Target, role string, p *Process, needsPort bo
 // precedence over those in the compose file.
 func (p *Process) fillFromComposeService(s compose.Service) {
 	p.Compose, p.Service = "", ""
-	p.Image, p.Context, p.Dockerfile, p.Arguments, p.Stage = s.Image, s.Context, s.Dockerfile, s.BuildArgs, s.BuildTarget
+	p.Image, p.Context, p.Dockerfile, p.Arguments, p.Stage = s.Image, s.Build.Context, s.Build.Dockerfile, s.Build.Args, s.Build.Target
 	p.Entrypoint, p.User, p.Aliases, p.Mounts = s.Entrypoint, s.User, s.ServerByHostName, s.Mounts
 	p.Dir, p.StopSignal = cmp.Or(p.Dir, s.WorkingDir), s.StopSignal
 	if p.Start == nil {

@@ -132,10 +132,10 @@ func TestComposeRefusals(t *testing.T) {
 			`8:40: relay.service: the harness does not understand cap_add and privileged in the service a of compose.yml; leave it out there, or describe the container here, with image or dockerfile`},
 		{"several ports", "  start: [./service, --port, 8080]\n  dir: .\n  env: {DATABASE_URL: '{{.Postgres.URL}}', RETRIES: 3}\n  stdio: true", "  compose: compose.yml\n  service: relay\n  place: {http: 'GET /{{.Order}}'}", shopFile,
 			`3:1: app.port: the key is missing, and the service relay of compose.yml has several ports: 80 443; write the port that the harness should connect to`},
-		{"a network for a build", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {build: {context: relay, network: host}, command: 'a \"'}}\n",
-			`8:40: relay.service: the harness does not understand build.network and command in the service a of compose.yml; leave it out there, or describe the container here, with image or dockerfile`},
+		{"a network for a build", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {build: {context: relay, network: host}}}\n",
+			`8:40: relay.service: the harness does not understand build.network in the service a of compose.yml; leave it out there, or describe the container here, with image or dockerfile`},
 		{"a variable that has to be there", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {image: 'a:${NO_SUCH_TAG:?say which}'}}\n",
-			`8:18: relay.compose: compose.yml cannot be read: services: a: image: required variable NO_SUCH_TAG is missing a value: say which`},
+			`8:18: relay.compose: compose.yml cannot be read: error while interpolating services.a.image: required variable NO_SUCH_TAG is missing a value: say which`},
 		{"what Docker would refuse", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {image: 'a b', environment: ['=x']}}\n",
 			`8:8: relay.env.: "" cannot be a variable's name
 8:8: relay.image: "a b" is not an image name; write it as for docker run: ghcr.io/me/shop:latest`},

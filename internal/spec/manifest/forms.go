@@ -29,6 +29,12 @@ func shorthandFormOf(pointer any) (form yamlfile.ShorthandForm) {
 			v.ByApp, v.ByConsumer = word == schemaByAppShorthand, word == schemaByConsumerShorthand
 			return v.ByApp || v.ByConsumer
 		}
+	case *Settings:
+		form.Hint = settingsHint
+		form.SetFromWord = func(word string) bool {
+			v.File = word
+			return true
+		}
 	case *Database:
 		form.Hint = `say how its tables are created: {schema: [stock.sql]}, or {schema: by consumer}`
 	case *DatabaseServer:

@@ -164,7 +164,7 @@ func (w *schemaWriter) forms(t reflect.Type) any {
 		forms = append(forms, map[string]any{"type": "array", "items": aText()})
 	case reflect.TypeFor[Format]():
 		forms = append(forms, map[string]any{"enum": []string{"base64", "gzip", "registry", "form"}})
-	case reflect.TypeFor[Debezium]():
+	case reflect.TypeFor[Debezium](), reflect.TypeFor[Settings]():
 		forms = append(forms, aText())
 	case reflect.TypeFor[DatabaseServer]():
 		forms = append(forms, map[string]any{"enum": databases.Kinds()})

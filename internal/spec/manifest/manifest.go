@@ -152,6 +152,8 @@ type Process struct {
 	Start []string `yaml:"start,omitempty"`
 	// Dir is the working directory, relative to the manifest. The default is the manifest's folder.
 	Dir string `yaml:"dir,omitempty"`
+	// Settings lists the files that give variables. A later file replaces the values of an earlier one, and Env replaces all.
+	Settings []Settings `json:",omitempty" yaml:"settings,omitempty"`
 	// Env holds extra environment variables for the process. The values may contain templates.
 	Env map[string]string `yaml:"env,omitempty"`
 	// Files is a map from a relative path, with forward slashes, to the content of a file. The content may contain

@@ -65,6 +65,7 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 	f := newProblemList(source)
 	decoder := yamlfile.Decoder{ShorthandOf: shorthandFormOf, ReportMistake: f.addAt, PositionByKey: f.positionByKey, EmptyFileHint: "write at least name, app, relay, committed and event"}
 	if decoder.Decode(text, &t.Manifest) {
+		resolveSettings(&t.Manifest, dir, f)
 		checkTarget(t, f)
 		t.SchemaSQL = readSchemaFiles("schema", t.Schema.Files, dir, f)
 		t.ConsumerSchemaSQL = readConsumerSchemaFiles(t, dir, f)
@@ -135,6 +136,7 @@ func (t Target) Validate() error {
 		source = "target " + t.Name
 	}
 	f := newProblemList(source)
+	resolveSettings(&t.Manifest, nil, f)
 	checkTarget(t, f)
 	return f.asError()
 }

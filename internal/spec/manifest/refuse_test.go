@@ -37,7 +37,7 @@ var refusals = []refusal{
 	{"an unknown key in a role", "  start: [./service", "  strat: [./service",
 		`m.yaml:4:3: app: unknown key "strat"; did you mean "start"?`},
 	{"an unknown key like nothing", "relay: {start", "relay: {colour: red, start",
-		`m.yaml:8:9: relay: unknown key "colour"; known: start, dir, env, files, beside, replicas, ready, ready-within, pooler, image, dockerfile, context, compose, service, port, hosts, debezium, every, request`},
+		`m.yaml:8:9: relay: unknown key "colour"; known: start, dir, settings, env, files, beside, replicas, ready, ready-within, pooler, image, dockerfile, context, compose, service, port, hosts, debezium, every, request`},
 	{"a text for a list", "start: [./relay]", "start: ./relay",
 		`m.yaml:8:16: relay.start: this is "./relay"; write a list: [./relay]`},
 	{"a list for a text", "applied: SELECT 1", "applied: [SELECT 1]",

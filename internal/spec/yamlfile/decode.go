@@ -271,7 +271,7 @@ func (d *Decoder) decodeList(key string, node ast.Node, into reflect.Value) {
 		d.reportWrongValueType(key, node, hint)
 		return
 	}
-	if len(sequence.Values) > 0 && isStruct {
+	if len(sequence.Values) > 0 && isStruct && d.ShorthandOf(reflect.New(element).Interface()).SetFromWord == nil {
 		if _, isWord := scalarText(sequence.Values[0]); isWord {
 			d.ReportMistake(positionOf(sequence.Values[0].GetToken()), key, "this is a list of words; %s", d.errorHintForStruct(element))
 			return

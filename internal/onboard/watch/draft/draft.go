@@ -166,11 +166,14 @@ func (r renderer) list(key string, v reflect.Value) (head string, below []string
 // shorthand returns the word that a manifest writes in place of a mapping, or "" if there is none.
 func shorthand(value any) string {
 	schema, _ := value.(manifest.Schema)
+	settings, _ := value.(manifest.Settings)
 	relay, _ := value.(manifest.Relay)
 	database, _ := value.(manifest.DatabaseServer)
 	switch ready, _ := value.(manifest.Ready); {
 	case database.Kind != "" && len(database.Settings) == 0:
 		return database.Kind
+	case settings.File != "" && len(settings.Service)+len(settings.Only)+len(settings.Except) == 0:
+		return quote(settings.File)
 	case relay.InApp && relay.Request == nil:
 		return manifest.RoleApp
 	case schema.ByApp && len(schema.Files) == 0:

@@ -83,7 +83,7 @@ func (r *reader) jars() (jars []string) {
 	return jars
 }
 
-// launchIn begins with the variables that a developer has after copying the example file.
+// launchIn begins with the variables of .env, or else with those that a developer has after copying its example.
 func (r *reader) launchIn(dir, name, source string) *launch {
 	const maxLaunches = 200
 	l := &launch{reader: r, name: name, source: source, dir: dir, settings: map[string]Setting{}}
@@ -91,8 +91,21 @@ func (r *reader) launchIn(dir, name, source string) *launch {
 		l.visits = maxVisits
 		return l
 	}
-	l.set(slices.Concat(r.settingsOrExample(".env"), r.settingsOrExample(path.Join(dir, ".env")))...)
+	for _, at := range slices.Compact([]string{".", dir}) {
+		if !l.loadDotenv(at) {
+			l.loadExample(at)
+		}
+	}
 	return l
+}
+
+func (r *reader) findDotenv() {
+	l := &launch{reader: r, dir: ".", settings: map[string]Setting{}}
+	l.loadDotenv(".")
+	r.Dotenv = Proposal{Settings: l.localSettings("."), Origins: l.origins}
+	clear(l.settings)
+	l.loadExample(".")
+	r.Example = l.localSettings(".")
 }
 
 // findCommands reads first the files that deploy a process, because they also have its arguments and its variables.
@@ -104,7 +117,7 @@ func (r *reader) findCommands() {
 			r.goMainByDir[path.Dir(file)] = file
 		}
 	}
-	r.Example = r.launchIn(".", "", "").localSettings(".")
+	r.findDotenv()
 	for _, s := range r.services {
 		r.proposeService(s)
 	}
@@ -138,7 +151,7 @@ func (r *reader) proposeService(s service) {
 	if !fs.ValidPath(build.Context) {
 		return
 	}
-	image := r.readDockerfile(build.Dockerfile, build.Context, build.BuildTarget, build.BuildArgs)
+	image := r.readDockerfile(build.Dockerfile, build.Context, build.Target, build.Args)
 	if s.Entrypoint != nil {
 		image.entrypoint, image.command = s.Entrypoint, nil
 	}
@@ -153,17 +166,12 @@ func (r *reader) proposeService(s service) {
 		image.copies = append(image.copies, copied{source: s.Mounts[target], target: target})
 	}
 	l := r.launchIn(build.Context, s.Name, r.source(s.file, "services:", "\n  "+s.Name+":", " "+s.Name+":"))
-	if len(s.Env)+len(s.EnvFiles) > 0 {
+	if len(s.Env)+len(s.EnvFiles)+len(l.origins) > 0 { // compose does not hand .env to a service
 		clear(l.settings)
 	}
 	l.enter(image, build.Dockerfile)
-	for _, file := range s.EnvFiles {
-		l.set(r.settingsOrExample(file)...)
-	}
-	for name, value := range s.Env {
-		l.set(Setting{Name: name, Value: value, Source: r.source(s.file, s.Name+":", name)})
-	}
-	l.deployedName = s.Name
+	l.set(r.settingsOf(s)...)
+	l.deployedName, l.service, l.origins = s.Name, s.Declared, []Origin{s.origin}
 	l.proposeImage()
 	l.noteIfUnfollowed()
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -30,7 +29,12 @@ type Folder struct {
 	Broker                    brokers.Kind // empty if the files name no broker, or several
 	BrokerSource              string
 	Settings                  []Setting // each name appears once
-	Example                   []Setting // those of .env and of its example
+	// Dotenv has the variables of .env for a command that no file has, and Example those of its example.
+	Dotenv        Proposal
+	Example       []Setting
+	NamesByOrigin map[Origin][]string
+	// Unreadable lists the main compose files that docker compose would refuse.
+	Unreadable []Unreadable
 	// Deployed makes no guess at what a process does.
 	Deployed []Deployed
 	// APIDocuments may be OpenAPI documents, and RequestFiles are .http files.
@@ -43,6 +47,9 @@ type Folder struct {
 
 	goMainByImportPath map[string][]goMain
 }
+
+// Unreadable is a file with its error.
+type Unreadable struct{ File, Why string }
 
 // Schema is one way to create the service's tables.
 type Schema struct {
@@ -58,12 +65,13 @@ type Schema struct {
 	isDeployed bool
 }
 
-// Read returns the hints of a folder. It passes over a file that it cannot read or understand.
-func Read(ctx context.Context, folder fs.FS) (Folder, error) { return ReadFor(ctx, folder, "") }
+// Read returns the hints of the folder with this absolute path. It passes over a file that it cannot read or understand.
+func Read(ctx context.Context, dir string) (Folder, error) { return ReadFor(ctx, dir, "") }
 
 // ReadFor is like [Read], for a database of the given dialect. If that is empty, the files choose it.
-func ReadFor(ctx context.Context, folder fs.FS, dialect databases.Dialect) (Folder, error) {
-	r, entries := &reader{folder: folder, textByName: map[string]string{}, patterns: patterns{}}, 0
+func ReadFor(ctx context.Context, dir string, dialect databases.Dialect) (Folder, error) {
+	folder := manifest.Folder(dir)
+	r, entries := &reader{Folder: Folder{NamesByOrigin: map[Origin][]string{}}, root: dir, folder: folder, settingsByFile: map[string][]Setting{}, textByName: map[string]string{}, patterns: patterns{}}, 0
 	// The walk takes one level after the other, so that a large subfolder cannot hide the files at the top.
 	for queue := []string{"."}; len(queue) > 0 && entries < maxEntries && ctx.Err() == nil; queue = queue[1:] {
 		list, err := fs.ReadDir(folder, queue[0])
@@ -111,14 +119,16 @@ func (p patterns) matches(pattern, text string) bool { return p.compiled(pattern
 type reader struct {
 	Folder
 	patterns
-	folder        fs.FS
-	names         []string // the files, those nearest to the top first
-	textByName    map[string]string
-	totalBytes    int64
-	services      []service
-	projectFiles  []string // those that match [dependencyFile]
-	goMainByDir   map[string]string
-	privateValues []string
+	root           string
+	folder         fs.FS
+	settingsByFile map[string][]Setting
+	names          []string // the files, those nearest to the top first
+	textByName     map[string]string
+	totalBytes     int64
+	services       []service
+	projectFiles   []string // those that match [dependencyFile]
+	goMainByDir    map[string]string
+	privateValues  []string
 	// serverFiles come before any migration. See [reader.preparesMigrations].
 	serverFiles []string
 	// migrations are the processes that have turned out to be one.
@@ -192,32 +202,6 @@ func (r *reader) yamlLeaves(name string) (leaves []leaf) {
 		}
 	}
 	return leaves
-}
-
-// service is a service of a compose file. Its image has neither a registry nor a tag.
-type service struct {
-	compose.Declared
-	file string
-}
-
-func (r *reader) readComposeFiles() {
-	// A file such as compose.prod.yml often has only what differs from the main one.
-	for _, file := range append(r.files(`(^|/)(docker-)?compose\.ya?ml$`), r.files(`(^|/)(docker-)?compose[\w.-]+\.ya?ml$`)...) {
-		variables := map[string]string{}
-		for _, s := range r.settingsOrExample(path.Join(path.Dir(file), ".env")) {
-			variables[s.Name] = s.Value
-		}
-		// The user may not have set a required variable yet, and the rest of the file is still of use.
-		text := r.compiled(`\$\{(\w+):?\?[^}]*\}`).ReplaceAllString(r.text(file), "$${$1}")
-		parsed, err := compose.Parse([]byte(text), path.Dir(file), func(name string) (string, bool) { return variables[name], variables[name] != "" })
-		if err != nil {
-			continue
-		}
-		for _, s := range parsed.Declared() {
-			s.Image = r.compiled(`^[^@]*/|[:@].*`).ReplaceAllString(s.Image, "")
-			r.services = append(r.services, service{s, file})
-		}
-	}
 }
 
 // dependencyFile matches the path of a file that lists libraries.

@@ -1,11 +1,13 @@
 package hints_test
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
@@ -15,9 +17,12 @@ import (
 
 func read(t *testing.T, files map[string]string) hints.Folder {
 	t.Helper()
-	folder := fstest.MapFS{}
+	folder := t.TempDir()
 	for name, text := range files {
-		folder[name] = &fstest.MapFile{Data: []byte(text)}
+		name = filepath.Join(folder, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	f, err := hints.Read(t.Context(), folder)
 	if err != nil {
@@ -28,7 +33,7 @@ func read(t *testing.T, files map[string]string) hints.Folder {
 
 const (
 	table      = "CREATE TABLE t ();"
-	dotenvFile = "\ufeff# comment\r\nexport SHOP_DB_URL='postgres://a:b@prod/shop'\r\nnot a line!\r\nREDIS_URL=redis://localhost\r\nAPP_PORT=\"8080\"\r\nMQ=amqp://localhost\r\nRABBITMQ_VHOST=/\r\n"
+	dotenvFile = "\ufeff# comment\r\nexport SHOP_DB_URL='postgres://a:b@prod/shop'\r\n\r\nREDIS_URL=redis://localhost\r\nAPP_PORT=\"8080\"\r\nMQ=amqp://localhost\r\nRABBITMQ_VHOST=/\r\n"
 	springFile = "spring:\n  datasource:\n    url: jdbc:postgresql://${DB_HOST:localhost}:5432/shop\n---\nversion: @project.version@\nspring.kafka.bootstrap-servers: k:9092\n"
 	stackFile  = "services:\n  db:\n    image: postgres:17\n    volumes: [./b.sql:/docker-entrypoint-initdb.d/2.sql, ./a.sql:/docker-entrypoint-initdb.d/10.sql:ro]\n  app:\n    build: .\n    environment:\n      NATS_URL: ${URL:-nats://bus:4222}\n"
 )

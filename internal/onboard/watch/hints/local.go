@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
 )
 
 // This file turns a command that was written for a container or for a developer into one that a trial can run.
@@ -38,6 +39,8 @@ type launch struct {
 	image        *stage // nil if the command is written for this machine
 	dir          string
 	settings     map[string]Setting
+	origins      []Origin
+	service      compose.Declared // zero unless a compose file has the process
 	steps        []step
 	visits       int
 }
@@ -78,7 +81,9 @@ func (l *launch) follow(words []string) {
 	switch wrapper := l.compiled(wrapperWords).FindString(line); {
 	case l.matches(`^\w+=`, line):
 		name, value, _ := strings.Cut(words[0], "=")
-		l.set(Setting{Name: name, Value: value, Source: l.source})
+		if own, isSet := l.settings[name]; !isSet || value != l.completed(own).withoutSecrets(l.patterns) { // as after A=${A:-default}
+			l.set(Setting{Name: name, Value: value, Source: l.source})
+		}
 		l.follow(words[1:])
 	case wrapper != "":
 		l.follow(words[min(len(words), strings.Count(wrapper, " ")):])

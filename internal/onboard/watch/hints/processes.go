@@ -20,7 +20,13 @@ type Proposal struct {
 	Dir      string
 	Build    []manifest.Command
 	Settings []Setting
-	Port     int // 0 if the files do not show it
+	// Origins are the process's own files, also those that give it no variable yet.
+	Origins []Origin
+	Port    int // 0 if the files do not show it
+	// PublishedPort is the port of this machine at which a compose file offers Port, or 0.
+	PublishedPort int
+	// InactiveProfiles is explained at [compose.Declared].
+	InactiveProfiles []string
 	// Migration is what the files run before the process, or nil.
 	Migration *Schema
 	// IsDeployed means that a compose file, a Procfile or a Dockerfile runs the process.
@@ -69,6 +75,7 @@ func (l *launch) proposeStep(s step, words []string, isDeployed bool) {
 		Text: line, Source: l.source, Command: s.words, Dir: manifestDir(s.dir), Build: s.build, Settings: l.localSettings(s.dir),
 		Port: l.port(line, s.home), Migration: l.migration(), IsDeployed: isDeployed, name: l.name, home: s.home, written: words,
 	}
+	p.Origins, p.PublishedPort, p.InactiveProfiles = l.origins, l.service.PublishedByPort[p.Port], l.service.InactiveProfiles
 	if p.Dir != "" {
 		p.Text = "cd " + l.shellLine([]string{p.Dir}) + " && " + line
 	}
@@ -144,7 +151,9 @@ func (l *launch) localSettings(dir string) (settings []Setting) {
 			for i := range parts {
 				parts[i] = l.localPath(parts[i], dir)
 			}
-			s.Value = strings.Join(parts, ":")
+			if local := strings.Join(parts, ":"); local != s.Value {
+				s.Value, s.Origin, s.isPrivate = local, Origin{}, false
+			}
 		}
 		if l.matches(`^[A-Za-z_][\w.-]*$`, name) && !l.matches(ofImage, name) {
 			settings = append(settings, s)
@@ -182,7 +191,7 @@ func (r *reader) rankStarts() {
 		hasOutbox[r.projectOf(file, dependencyFile)] = true
 	}
 	score := func(p Proposal) (n int) {
-		for _, isMet := range []bool{hasOutbox[p.home], !r.matches(`report|notif|analytic|query`, p.name), p.IsDeployed, r.matches(`order|producer`, p.name), r.matches(`(^|[_-])(api|app|web|server|backend)($|[_-])`, path.Base(p.name)), p.Port != 0} {
+		for _, isMet := range []bool{hasOutbox[p.home], !r.matches(`report|notif|analytic|query`, p.name), p.IsDeployed, p.InactiveProfiles == nil, r.matches(`order|producer`, p.name), r.matches(`(^|[_-])(api|app|web|server|backend)($|[_-])`, path.Base(p.name)), p.Port != 0} {
 			if n *= 2; isMet {
 				n++
 			}
@@ -217,7 +226,7 @@ func (f Folder) RelaysOf(app Proposal) (relays []Proposal, isClear bool) {
 		isNamed := p.matches(clearRelayName, relay.name) || p.matches(clearRelayName, p.subject(relay.Command))
 		switch isNear := relay.home == app.home; {
 		case !mayShareDatabase(app.Settings, relay.Settings):
-		case isNamed && isNear:
+		case isNamed && isNear && relay.RunsWith(app):
 			certain = append(certain, relay)
 		case isNamed || isNear:
 			near = append(near, relay)
@@ -227,6 +236,11 @@ func (f Folder) RelaysOf(app Proposal) (relays []Proposal, isClear bool) {
 	}
 	// A relay that nothing deploys may be only another way to run what the app runs by itself.
 	return slices.Concat(certain, near, others), len(certain) > 0 && certain[0].IsDeployed
+}
+
+// RunsWith is false for a service whose profiles are neither active nor the app's.
+func (p Proposal) RunsWith(app Proposal) bool {
+	return p.InactiveProfiles == nil || slices.ContainsFunc(p.InactiveProfiles, func(name string) bool { return slices.Contains(app.InactiveProfiles, name) })
 }
 
 // SchemasOf returns the ways to create the app's tables. Those of its own project come first.

@@ -2,13 +2,14 @@ package hints
 
 import (
 	"fmt"
+	"os"
 	"runtime/debug"
 	"testing"
 	"testing/fstest"
 )
 
 func TestAGoBinaryIsRebuiltAsItWasBuilt(t *testing.T) {
-	f, err := Read(t.Context(), fstest.MapFS{
+	f, err := readCopy(t, fstest.MapFS{
 		"shop/go.mod":              {Data: []byte("module example.com/shop\n")},
 		"shop/cmd/billing/main.go": {Data: []byte("package main\nfunc main() {}")},
 	})
@@ -36,4 +37,13 @@ func TestAGoBinaryIsRebuiltAsItWasBuilt(t *testing.T) {
 			t.Errorf("%q: got %q, want %q", recorded, got, want)
 		}
 	}
+}
+
+func readCopy(t *testing.T, files fstest.MapFS) (Folder, error) {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	return Read(t.Context(), dir)
 }

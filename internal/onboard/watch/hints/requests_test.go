@@ -12,7 +12,7 @@ func TestSeeds(t *testing.T) {
 		"db/seed.sql":                  {"db/seed.sql": {}},
 		"":                             {".venv/bin/python": {}, "app/seed.py": {}, "migrations/002_seed.sql": {}},
 	} {
-		if got, err := Read(t.Context(), folder); err != nil || got.Seed != want {
+		if got, err := readCopy(t, folder); err != nil || got.Seed != want {
 			t.Errorf("got %q and %v, want %q", got.Seed, err, want)
 		}
 	}

@@ -2,7 +2,7 @@ package hints
 
 import (
 	"encoding/base64"
-	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -12,7 +12,7 @@ import (
 const (
 	portTemplate = "{{.Port}}"
 	standIn      = "not-a-secret-only-for-outboxtest"
-	secretName   = `(?i)secret|pass|pwd|token|key|credential|salt|pepper|private`
+	secretName   = `(?i)secret|pass|pwd|token|key|credential|salt|pepper|private|auth$`
 	// aboutSecretName matches a name that has such a word, and whose value is no secret.
 	aboutSecretName = `(?i)(routing|binding|partition).?key|serializer$|[_.-](ttl|expir[a-z]*(_in|_time)?|lifetime|timeout|ms|seconds|minutes|hours|days|length|rounds|algorithm|header|prefix|issuer|audience|realm|topic|queue|url|uri|host|port|path|file)$`
 	// plainValue matches words, small numbers and bare addresses.
@@ -21,6 +21,17 @@ const (
 
 // PublicValue returns the template for the setting's value. A secret is replaced, because the manifest will be committed.
 func (s Setting) PublicValue() string { return escapeExceptPort(s.withoutSecrets(patterns{})) }
+
+// IsPlain reports whether neither the name nor the form of the value shows a secret.
+func (s Setting) IsPlain() bool {
+	s.isPrivate = false
+	return s.withoutSecrets(patterns{}) == s.Value
+}
+
+// HasRedisLogin reports whether the setting has a password, which a trial's Redis would refuse.
+func (s Setting) HasRedisLogin() bool { return redisLoginPattern.MatchString(s.Name + "=" + s.Value) }
+
+var redisLoginPattern = regexp.MustCompile(`(?i)^\w*(REDIS|VALKEY)_PASS\w*=.|=rediss?://.*@`)
 
 func escapeExceptPort(text string) string {
 	return strings.ReplaceAll(manifest.Escape(text), manifest.Escape(portTemplate), portTemplate)
@@ -77,7 +88,7 @@ func (p patterns) standInFor(name, secret string) string {
 
 // notePrivateValues notes the values that may be secret under any name: those that are in a file of variables, and not in its example.
 func (r *reader) notePrivateValues(file string) {
-	if r.matches(`example|sample|template|dist`, path.Base(file)) {
+	if r.originOf(file).IsExample {
 		return
 	}
 	example := r.text(r.exampleOf(file))

@@ -9,25 +9,48 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/compose-spec/compose-go/v2/dotenv"
 	"github.com/magiconair/properties"
 
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
 // Setting is an environment variable that the service may read. Its Value may be a secret.
 type Setting struct {
 	Name, Value, Source string
+	Origin              Origin // zero if a manifest cannot refer to the value
 	Template            string // leads the variable to the trial's database or broker; empty for any other variable
 	IsLoaded            bool   // the service probably reads the file by itself
 	PointsOutside       bool   // Value names another machine, or a server on this one that no Template replaces
 	isPrivate           bool   // see [reader.notePrivateValues]
 }
 
+// Origin is a file of variables, or a service of a compose file.
+type Origin struct {
+	File, Service string
+	// IsExample means that its values may still be to fill in.
+	IsExample bool
+}
+
+// IsOwn reports whether the values are those with which the owner runs the service.
+func (o Origin) IsOwn() bool { return o.File != "" && !o.IsExample }
+
 // TemplateFor returns the template for a variable that is known only by its name, or "" if the name says too little.
 func TemplateFor(name string, dialect databases.Dialect, kind brokers.Kind) string {
 	return patterns{}.template(name, "", dialect, kind)
+}
+
+// ReadSettings returns the variables of a file that the user has named. Its path starts at dir.
+func (f Folder) ReadSettings(dir, file string) (settings []Setting, _ error) {
+	values, err := compose.ReadVariables(yamlfile.ResolvePath(dir, file))
+	r := &reader{Folder: f, patterns: patterns{}, folder: manifest.Folder(dir), textByName: map[string]string{}}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		settings = append(settings, r.completed(Setting{Name: name, Value: values[name], Source: file, Origin: Origin{File: file}}))
+	}
+	return settings, err
 }
 
 // PortVariables returns the variables that hold the service's own port. Their Template has {{.Port}} in its place.
@@ -58,16 +81,15 @@ func (f Folder) Topics() (topics []string) {
 // declaredSettings returns the variables in all files. A name may appear several times.
 func (r *reader) declaredSettings() (all []Setting) {
 	for _, file := range r.files(variablesFile) {
+		r.notePrivateValues(file)
 		all = append(all, r.dotenvSettings(file)...)
 	}
 	for _, file := range append(r.files(`(^|/)application\.(properties|ya?ml)$`), r.files(`(^|/)application-\w+\.(properties|ya?ml)$`)...) {
 		all = append(all, r.propertySettings(file)...)
 	}
 	for _, s := range r.services {
-		for _, name := range slices.Sorted(maps.Keys(s.Env)) {
-			if s.IsBuilt || !r.matches(serverImages, s.Image) {
-				all = append(all, Setting{Name: name, Value: s.Env[name], Source: r.source(s.file, s.Name+":", name)})
-			}
+		if s.IsBuilt || !r.matches(serverImages, s.Image) {
+			all = append(all, r.settingsOf(s)...)
 		}
 	}
 	return all
@@ -99,24 +121,29 @@ func (r *reader) completed(s Setting) Setting {
 
 const variablesFile = `(^|/)(\.env[\w.-]*|[\w-]+\.env|env\.(example|sample))$`
 
-// exampleOf returns the file that a developer copies to get this file of variables, or "".
 func (r *reader) exampleOf(file string) string {
-	dir := path.Dir(file)
-	for _, name := range []string{file + ".example", file + ".sample", file + ".template", file + ".dist", file + "-example", file + "_example", dir + "/.env.example", dir + "/env.example", dir + "/example.env"} {
-		if r.exists(path.Clean(name)) {
-			return path.Clean(name)
-		}
-	}
-	return ""
+	return r.inFolder(compose.ExampleOf(r.absolute(file)))
 }
 
-// settingsOrExample returns the variables of a file's example, and then its own. A file outside the folder is not read.
-func (r *reader) settingsOrExample(file string) []Setting {
-	if !fs.ValidPath(file) {
-		return nil
+func (r *reader) originOf(file string) Origin {
+	return Origin{File: file, IsExample: r.matches(`example|sample|template|dist`, path.Base(file))}
+}
+
+// loadDotenv sets the variables of a folder's .env and .env.local, and reports whether it has such a file.
+func (l *launch) loadDotenv(dir string) (isFound bool) {
+	for _, name := range []string{compose.Dotenv, compose.Dotenv + ".local"} {
+		if file := path.Join(dir, name); fs.ValidPath(file) && l.exists(file) && !l.isDir(file) {
+			l.set(l.dotenvSettings(file)...)
+			l.origins, isFound = append(l.origins, l.originOf(file)), true
+		}
 	}
-	r.notePrivateValues(file)
-	return append(r.dotenvSettings(r.exampleOf(file)), r.dotenvSettings(file)...)
+	return isFound
+}
+
+func (l *launch) loadExample(dir string) {
+	if file := path.Join(dir, compose.Dotenv); fs.ValidPath(file) {
+		l.set(l.dotenvSettings(l.exampleOf(file))...)
+	}
 }
 
 // weight chooses among the settings of one name. One that would lead the service outside must not be hidden.
@@ -141,18 +168,26 @@ func (r *reader) impliedSettings() (implied []Setting) {
 	return implied
 }
 
-// dotenvSettings reads each line alone, so that one bad line does not hide the others.
-func (r *reader) dotenvSettings(file string) (settings []Setting) {
-	isLoaded, earlier := r.matches(`^\.env(\.(local|dev|development))*$`, path.Base(file)), map[string]string{}
-	for i, line := range strings.SplitN(r.text(file), "\n", maxValues) {
-		values, _ := dotenv.UnmarshalWithLookup(strings.SplitN(line, "\n", 2)[0], func(name string) (string, bool) { return earlier[name], true })
-		for name, value := range values {
-			if len(values) == 1 && strings.Contains(line, "=") {
-				earlier[name] = value[:min(len(value), 4096)] // values that repeat earlier ones could otherwise grow without end
-				settings = append(settings, Setting{Name: name, Value: value, Source: fmt.Sprint(file, ":", i+1), IsLoaded: isLoaded})
-			}
+// dotenvSettings returns a file's variables in its order. A manifest that refers to an invalid file reports its error, so the values of an
+// invalid example are copied.
+func (r *reader) dotenvSettings(file string) []Setting {
+	if settings, isRead := r.settingsByFile[file]; isRead || r.text(file) == "" {
+		return settings
+	}
+	values, err := compose.ReadVariables(r.absolute(file))
+	origin, isLoaded := r.originOf(file), r.matches(`^\.env(\.(local|dev|development))*$`, path.Base(file))
+	if r.NamesByOrigin[origin] = slices.Sorted(maps.Keys(values)); err != nil && origin.IsExample {
+		origin = Origin{}
+	}
+	var settings []Setting
+	for i, line := range strings.Split(r.text(file), "\n") {
+		name := r.compiled(`^\s*(?:export\s+)?([^\s=:]*)`).FindStringSubmatch(line)[1]
+		if value, ok := values[name]; ok {
+			settings = append(settings, Setting{Name: name, Value: value, Source: fmt.Sprint(file, ":", i+1), Origin: origin, IsLoaded: isLoaded})
+			delete(values, name)
 		}
 	}
+	r.settingsByFile[file] = settings
 	return settings
 }
 
@@ -247,10 +282,6 @@ func (p patterns) template(name, value string, dialect databases.Dialect, kind b
 }
 
 func (p patterns) pointsOutside(s Setting) bool {
-	name, hosts := strings.ToUpper(s.Name), p.compiled(`(?i)(?:://(?:[^/\s]*@)?(?:tcp\()?|\bhost=|\bserver=|@tcp\()([^/?\s;)]+)|^([\w.-]*[a-z][\w.-]*:\d{2,5}(?:,.*)?|[\d.]{7,}:\d+)$`).FindStringSubmatch(s.Value)
-	if hosts == nil && p.matches(`(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`, name) && !p.matches(`V(IRTUAL_?)?HOST$`, name) && p.matches(`^[\w.-]*[a-z.][\w.-]*$`, s.Value) {
-		hosts = []string{"", s.Value, ""}
-	}
-	isOwn := p.matches(`CORS|ORIGIN|ALLOWED|LISTEN|BIND|PASSWORD$|^((APP|HTTP|GRPC|SERVER|API)_)?(HOST|ADDR|ADDRESS)$`, name)
-	return hosts != nil && !isOwn && (s.Template == "" || !p.matches(`^((localhost|127(\.\d+){3}|0\.0\.0\.0|\[::1\])(:\d*)?(, *|$))+$`, hosts[1]+hosts[2]))
+	hosts := manifest.ServerIn(s.Name, s.Value)
+	return hosts != "" && (s.Template == "" || !p.matches(`^((localhost|127(\.\d+){3}|0\.0\.0\.0|\[::1\])(:\d*)?(, *|$))+$`, hosts))
 }

@@ -1,251 +1,163 @@
-// Package compose reads a service from a Docker Compose file, so that the harness can run the service as a role.
-// The package rewrites the service's environment variables to use the harness's database and broker instead of
-// those in the file.
-//
-// The package does not use the complete loader in Docker's library. That loader would more than double the start
-// time of the outboxtest binary, which the harness starts for many child processes.
+// Package compose reads Docker Compose files and files of variables, with compose's own loader. For a role in a container, it
+// rewrites a service's variables to use the harness's database and broker instead of those in the file.
 package compose
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/compose-spec/compose-go/v2/dotenv"
+	"github.com/compose-spec/compose-go/v2/cli"
+	"github.com/compose-spec/compose-go/v2/consts"
+	"github.com/compose-spec/compose-go/v2/loader"
 	"github.com/compose-spec/compose-go/v2/template"
-	"github.com/goccy/go-yaml"
-	"github.com/mattn/go-shellwords"
+	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/sirupsen/logrus"
 
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
-// File is a parsed compose file in which variables such as ${PORT} have been replaced with their values.
+// File is a compose file with all that docker compose merges into it. It has the services of all profiles.
 type File struct {
-	dir            string
-	lookupVariable template.Mapping
-	// entriesBySection is a map from a section ("services", "secrets" or "configs") to that section's entries, by
-	// name.
-	entriesBySection map[string]map[string]any
-	valueCount       int
+	project *types.Project
+	// keysByService holds each service's mapping, which shows the keys that are written.
+	keysByService map[string]any
+	missing       Missing
 }
 
-// maxValues stops a file whose aliases repeat each other without end.
-const maxValues = 100_000
+// Missing says what happens if a file of variables does not exist.
+type Missing bool
 
-// Read reads a compose file. Like docker compose, it takes variables from the environment of this
-// process, and then from the file .env in the same folder.
-func Read(path string) (*File, error) {
-	text, err := os.ReadFile(path)
+// With UseExamples, the file's example stands in for it. Without .env, no variable is then required.
+const (
+	Refuse      Missing = false
+	UseExamples Missing = true
+)
+
+func (m Missing) standIn(path string) string {
+	if m == UseExamples && !isFile(path) {
+		return cmp.Or(ExampleOf(path), path)
+	}
+	return path
+}
+
+var requiredVariablePattern = regexp.MustCompile(`\$\{(\w+):?\?[^}]*\}`)
+
+// Read reads a compose file, together with the others of [ProjectFiles] if it is one of them. Like docker compose, it takes
+// variables from the environment of this process, and then from the file .env in the project's folder.
+func Read(path string, missing Missing) (c *File, err error) {
+	defer func() {
+		if p := recover(); p != nil { // the loader may panic on malformed input
+			c, err = nil, errors.New("compose's loader gave up")
+		}
+	}()
+	details, err := readDetails(path, missing)
 	if err != nil {
 		return nil, err
 	}
-	fileEnv := map[string]string{}
-	if envPath := filepath.Join(filepath.Dir(path), ".env"); isFile(envPath) {
-		if fileEnv, err = dotenv.ReadWithLookup(os.LookupEnv, envPath); err != nil {
-			return nil, fmt.Errorf("its .env: %w", err)
+	configure := func(o *loader.Options) {
+		name := details.Environment[consts.ComposeProjectName]
+		o.SetProjectName(cmp.Or(name, loader.NormalizeProjectName(filepath.Base(details.WorkingDir)), "project"), name != "")
+		// A file that another service lacks is no obstacle, because that service is not started.
+		o.Profiles, o.SkipResolveEnvironment, o.SkipResolveLabels, o.SkipConsistencyCheck = []string{"*"}, true, true, true
+		if missing == UseExamples && !isFile(filepath.Join(details.WorkingDir, Dotenv)) {
+			o.Interpolate.Substitute = func(text string, lookup template.Mapping) (string, error) {
+				return template.Substitute(requiredVariablePattern.ReplaceAllString(text, "$${$1}"), lookup)
+			}
 		}
 	}
-	return Parse(text, filepath.Dir(path), func(name string) (string, bool) {
-		if value, ok := os.LookupEnv(name); ok {
-			return value, true
-		}
-		value, ok := fileEnv[name]
-		return value, ok
-	})
+	silenceLoader()
+	model, err := loader.LoadModelWithContext(context.Background(), details, configure)
+	if err != nil {
+		return nil, err
+	}
+	c = &File{missing: missing}
+	c.keysByService, _ = model["services"].(map[string]any)
+	c.project, err = loader.ModelToProject(model, loader.ToOptions(&details, []func(*loader.Options){configure}), details)
+	return c, err
 }
 
-// Parse reads the text of a compose file whose paths are relative to dir.
-func Parse(text []byte, dir string, lookupVariable template.Mapping) (c *File, err error) {
-	defer func() {
-		if p := recover(); p != nil { // the YAML library may panic on malformed input
-			c, err = nil, fmt.Errorf("the YAML library gave up: %v", p)
-		}
-	}()
-	if line, column, deep := yamlfile.TooDeep(text); deep || len(text) > yamlfile.MaxFileBytes {
-		return nil, fmt.Errorf("the file is too long or nested too deeply (line %d, column %d)", line, column)
+// silenceLoader keeps its warnings, such as the one about the key version, out of the reports.
+func silenceLoader() { logrus.SetOutput(io.Discard) }
+
+func readDetails(path string, missing Missing) (details types.ConfigDetails, err error) {
+	details.WorkingDir = filepath.Dir(path)
+	if details.Environment, err = projectEnvironment(details.WorkingDir, missing); err != nil {
+		return details, err
 	}
-	if at, err := yamlfile.CheckWidth(text); err != nil {
-		return nil, fmt.Errorf("line %d: %w", at.Line, err)
+	paths := ProjectFiles(details.WorkingDir)
+	if !slices.Contains(paths, path) {
+		paths = []string{path}
 	}
-	c = &File{dir: dir, lookupVariable: lookupVariable, entriesBySection: map[string]map[string]any{}}
-	var root map[string]any
-	if err := yaml.Unmarshal(text, &root); err != nil {
-		return nil, errors.New(yaml.FormatError(err, false, false))
-	}
-	// Skip the top-level sections that start with "x-". Such sections only hold YAML anchors, which the parser has
-	// already resolved.
-	for _, key := range []string{"services", "secrets", "configs"} {
-		all, err := c.substituteVariables(root[key])
+	for _, name := range paths {
+		text, err := readText(name)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", key, err)
+			return details, err
 		}
-		c.entriesBySection[key], _ = all.(map[string]any)
+		if line, _, isDeep := yamlfile.TooDeep(text); isDeep {
+			return details, fmt.Errorf("%s:%d is nested too deeply", name, line)
+		}
+		if at, err := yamlfile.CheckWidth(text); err != nil {
+			return details, fmt.Errorf("%s:%d: %w", name, at.Line, err)
+		}
+		details.ConfigFiles = append(details.ConfigFiles, types.ConfigFile{Filename: name, Content: text})
 	}
-	if len(c.ServiceNames()) == 0 {
-		return nil, errors.New("the file has no services")
-	}
-	return c, nil
+	return details, nil
 }
 
-func isFile(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && !info.IsDir()
+func projectEnvironment(dir string, missing Missing) (env types.Mapping, err error) {
+	env = types.Mapping{}
+	if path := missing.standIn(filepath.Join(dir, Dotenv)); isFile(path) {
+		err = addVariables(env, path, os.LookupEnv)
+	}
+	maps.Copy(env, types.NewMapping(os.Environ()))
+	return env, err
 }
 
-// substituteVariables replaces variables such as ${PORT} in every string that v contains, at any depth.
-func (c *File) substituteVariables(v any) (any, error) {
-	if c.valueCount++; c.valueCount > maxValues {
-		return nil, errors.New("its aliases make the file too large")
-	}
-	var err error
-	switch v := v.(type) {
-	case string:
-		return template.SubstituteWithOptions(v, c.lookupVariable, template.WithoutLogging)
-	case []any:
-		for i := range v {
-			if v[i], err = c.substituteVariables(v[i]); err != nil {
-				return nil, err
-			}
+// ProjectFiles returns the files that docker compose reads in a folder when it is given none.
+func ProjectFiles(dir string) (paths []string) {
+	env, _ := projectEnvironment(dir, Refuse) // [Read] reports the error
+	if list := env[consts.ComposeFilePath]; list != "" {
+		for name := range strings.SplitSeq(list, cmp.Or(env[consts.ComposePathSeparator], string(os.PathListSeparator))) {
+			paths = append(paths, yamlfile.ResolvePath(dir, name))
 		}
-	case map[string]any:
-		for _, key := range slices.Sorted(maps.Keys(v)) {
-			if v[key], err = c.substituteVariables(v[key]); err != nil {
-				return nil, fmt.Errorf("%s: %w", key, err)
-			}
-		}
+		return paths
 	}
-	return v, nil
+	for _, names := range [][]string{cli.DefaultFileNames, cli.DefaultOverrideFileNames} {
+		i := slices.IndexFunc(names, func(name string) bool { return isFile(filepath.Join(dir, name)) })
+		if i < 0 {
+			break
+		}
+		paths = append(paths, filepath.Join(dir, names[i]))
+	}
+	return paths
 }
 
 // ServiceNames returns the names of the services, sorted.
-func (c *File) ServiceNames() []string {
-	return slices.Sorted(maps.Keys(c.entriesBySection["services"]))
-}
+func (c *File) ServiceNames() []string { return c.project.ServiceNames() }
 
-// serviceMapping returns the YAML mapping of a service, and whether the service exists.
-func (c *File) serviceMapping(name string) (s *yamlMapping, ok bool) {
-	v, ok := c.entriesBySection["services"][name]
-	keys, _ := v.(map[string]any)
-	return &yamlMapping{file: c, valueByKey: keys}, ok
-}
-
-// resolvePath turns a path in the compose file into a path on this machine.
-func (c *File) resolvePath(path string) string {
-	if rest, home := strings.CutPrefix(path, "~/"); home {
-		if dir, err := os.UserHomeDir(); err == nil {
-			return filepath.Join(dir, rest)
+// Environment returns the variables of a service. After an error it returns those that it could read.
+func (c *File) Environment(service string) (_ map[string]string, err error) {
+	s := c.project.Services[service]
+	own := s.Environment.Resolve(c.project.Environment.Resolve)
+	env, known := own.ToMapping(), own.ToMapping()
+	maps.Copy(known, c.project.Environment)
+	for _, file := range s.EnvFiles {
+		switch path := c.missing.standIn(file.Path); {
+		case !bool(file.Required) && !isFile(path):
+		case file.Format == rawFormat:
+			err = cmp.Or(err, addRawVariables(env, path, known.Resolve))
+		default:
+			err = cmp.Or(err, addVariables(env, path, known.Resolve))
 		}
 	}
-	return yamlfile.ResolvePath(c.dir, path)
-}
-
-// yamlMapping is a YAML mapping in a compose file: a service, or a mapping inside a service. Its methods read
-// values, and record each key whose value is invalid.
-type yamlMapping struct {
-	file        *File
-	valueByKey  map[string]any
-	invalidKeys []string
-}
-
-func (s *yamlMapping) hasKey(key string) bool { return s.valueByKey[key] != nil }
-
-func (s *yamlMapping) markInvalid(key string) {
-	if !slices.Contains(s.invalidKeys, key) {
-		s.invalidKeys = append(s.invalidKeys, key)
-	}
-}
-
-// stringValue returns the scalar value of a key, or "" if the key is missing.
-func (s *yamlMapping) stringValue(key string) string {
-	switch v := s.valueByKey[key].(type) {
-	case nil:
-		return ""
-	case []any, map[string]any:
-		s.markInvalid(key)
-		return ""
-	default:
-		return fmt.Sprint(v)
-	}
-}
-
-// listValue returns the value of a key as a list. A single value becomes a list with one element.
-func (s *yamlMapping) listValue(key string) []any {
-	switch v := s.valueByKey[key].(type) {
-	case nil:
-		return nil
-	case []any:
-		return v
-	default:
-		return []any{v}
-	}
-}
-
-// commandWords returns the words of a command, which the file may write as a list or as one shell line. It returns
-// nil if the key is missing.
-func (s *yamlMapping) commandWords(key string) []string {
-	if line, ok := s.valueByKey[key].(string); ok {
-		words, err := shellwords.Parse(line)
-		if err != nil {
-			s.markInvalid(key)
-		}
-		return words
-	}
-	var words []string
-	for _, v := range s.listValue(key) {
-		words = append(words, fmt.Sprint(v))
-	}
-	return words
-}
-
-// variableMap returns the variables under a key, which the file may write as a mapping or as a list of NAME=value.
-// A name without a value gets its value from the environment, if the variable is set there.
-func (s *yamlMapping) variableMap(key string) map[string]string {
-	variables := map[string]string{}
-	set := func(name string, value any) {
-		if value != nil {
-			variables[name] = fmt.Sprint(value)
-		} else if inherited, ok := s.file.lookupVariable(name); ok {
-			variables[name] = inherited
-		}
-	}
-	if m, ok := s.valueByKey[key].(map[string]any); ok {
-		for name, value := range m {
-			set(name, value)
-		}
-		return variables
-	}
-	for _, entry := range s.listValue(key) {
-		if name, value, ok := strings.Cut(fmt.Sprint(entry), "="); ok {
-			set(name, value)
-		} else {
-			set(name, nil)
-		}
-	}
-	return variables
-}
-
-// environment returns the environment variables that a service sets with the keys "env_file" and "environment".
-func (s *yamlMapping) environment() map[string]string {
-	env := map[string]string{}
-	for _, entry := range s.listValue("env_file") {
-		path, required := fmt.Sprint(entry), true
-		if m, ok := entry.(map[string]any); ok {
-			path, required = fmt.Sprint(m["path"]), m["required"] != false
-		}
-		if path = s.file.resolvePath(path); !required && !isFile(path) {
-			continue
-		}
-		fileEnv, err := dotenv.ReadWithLookup(dotenv.LookupFn(s.file.lookupVariable), path)
-		if err != nil {
-			s.markInvalid("env_file")
-			continue
-		}
-		maps.Copy(env, fileEnv)
-	}
-	maps.Copy(env, s.variableMap("environment"))
-	return env
+	return env.ToMappingWithEquals().OverrideBy(own).ToMapping(), err
 }

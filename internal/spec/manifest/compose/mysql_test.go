@@ -25,7 +25,7 @@ func TestVariablesLeadToTheHarnessesMySQL(t *testing.T) {
 		"REDIS_PASSWORD=":                                               "",
 		"MYSQL_DATABASE=shop":                                           "<Name>",
 	} {
-		parsed, err := Parse([]byte(file+"'"+variable+"'\n"), t.TempDir(), func(string) (string, bool) { return "", false })
+		parsed, err := Read(folderWith(t, "-- compose.yaml --\n"+file+"'"+variable+"'\n")+"/compose.yaml", Refuse)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -54,12 +54,12 @@ func findServers(file *File, dialect databases.Dialect, brokerKind string) []com
 	var list []composeServer
 	broker := brokers.Of(brokerKind).Compose
 	for _, name := range file.ServiceNames() {
-		s, _ := file.serviceMapping(name)
-		image, _, _ := strings.Cut(s.stringValue("image"), "@")
+		s := file.project.Services[name]
+		image, _, _ := strings.Cut(s.Image, "@")
 		image = image[strings.LastIndexByte(image, '/')+1:]
 		image, _, _ = strings.Cut(image, ":")
 		var found composeServer
-		env := s.environment()
+		env, _ := file.Environment(name) // that service is not started
 		kind := DatabaseOfImage(image)
 		switch isReplaced := kind != "" && databases.Of(kind).Dialect == dialect; {
 		case isReplaced && dialect == databases.MySQLDialect:
@@ -71,23 +71,18 @@ func findServers(file *File, dialect databases.Dialect, brokerKind string) []com
 			found.database = cmp.Or(env["POSTGRES_DB"], env["POSTGRESQL_DATABASE"], found.user)
 		case slices.Contains(broker.Images, image):
 			found.kind, found.urlSchemes, found.keepsURLPath, found.port = HostBroker, broker.URLSchemes, broker.KeepsURLPath, broker.Port
-			command := slices.Concat(s.commandWords("entrypoint"), s.commandWords("command"))
+			command := slices.Concat(s.Entrypoint, s.Command)
 			found.user = brokerSettingValue(broker.User, command, env)
 			found.password = brokerSettingValue(broker.Password, command, env)
 			found.database = brokerSettingValue(broker.VirtualHost, command, env)
 		default:
 			continue
 		}
-		found.hostNames = []string{name}
-		for _, key := range []string{"container_name", "hostname"} {
-			if s.hasKey(key) {
-				found.hostNames = append(found.hostNames, s.stringValue(key))
+		found.hostNames = []string{name, cmp.Or(s.ContainerName, name), cmp.Or(s.Hostname, name)}
+		for _, network := range s.Networks {
+			if network != nil {
+				found.hostNames = append(found.hostNames, network.Aliases...)
 			}
-		}
-		networks, _ := s.valueByKey["networks"].(map[string]any)
-		for _, network := range networks {
-			keys, _ := network.(map[string]any)
-			found.hostNames = append(found.hostNames, (&yamlMapping{file: file, valueByKey: keys}).commandWords("aliases")...)
 		}
 		slices.Sort(found.hostNames)
 		found.hostNames = slices.Compact(found.hostNames)

@@ -53,7 +53,7 @@ func TestComposeCredentials(t *testing.T) {
 			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			file, err := Read(path)
+			file, err := Read(path, Refuse)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,0 +1,104 @@
+package watch
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
+)
+
+// referToFiles returns the keys settings and env that give a process exactly these variables. It takes the files in whole with all that
+// is added to them later. Of any other file it takes only the names that it needs.
+func (in *Init) referToFiles(key string, variables map[string]variable, whole []hints.Origin) (list []manifest.Settings, env map[string]string) {
+	env = map[string]string{}
+	origins, namesByOrigin := slices.Clone(whole), map[hints.Origin][]string{}
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		v := variables[name]
+		if v.origin.File == "" {
+			env[name] = v.value
+			in.Draft.Note(draft.Key(key+".env."+name), "%s", v.why)
+		} else if namesByOrigin[v.origin] = append(namesByOrigin[v.origin], name); !slices.Contains(origins, v.origin) {
+			origins = append(origins, v.origin)
+		}
+	}
+	for i, o := range origins {
+		s := manifest.Settings{File: o.File, Service: o.Service, Examples: o.IsExample && o.Service != ""}
+		if i < len(whole) {
+			s.Except = slices.DeleteFunc(in.namesIn(o), func(name string) bool {
+				v, isWanted := variables[name]
+				return isWanted && !slices.Contains(origins[:i], v.origin)
+			})
+		} else {
+			s.Only = namesByOrigin[o]
+		}
+		list = append(list, s)
+	}
+	return list, env
+}
+
+// originsOf returns the files of the settings and of a process, the general ones first.
+func originsOf(p hints.Proposal, settings []hints.Setting) []hints.Origin {
+	origins := slices.Clone(p.Origins)
+	for _, s := range settings {
+		if s.Origin.File != "" && !slices.Contains(origins, s.Origin) {
+			origins = append(origins, s.Origin)
+		}
+	}
+	rank := func(o hints.Origin) int { return slices.Index([]bool{o.IsExample, o.Service == "", true}, true) }
+	slices.SortStableFunc(origins, func(a, b hints.Origin) int { return cmp.Or(rank(a)-rank(b), len(a.File)-len(b.File)) })
+	return origins
+}
+
+// fromFile returns a setting's variable with the value that it has in a trial. An unchanged value stays in its file.
+func fromFile(s hints.Setting, value string) variable {
+	if s.Origin.File != "" && value == manifest.Escape(s.Value) {
+		return variable{value: value, origin: s.Origin}
+	}
+	return variable{value: value, why: s.Source + " has this variable."}
+}
+
+// trialValueOf returns the user's own value where that is safe: it stays in its file, and the process can reach nobody with it.
+func (in *Init) trialValueOf(s hints.Setting) string {
+	isSafe := in.Draft.Manifest.Isolate || s.IsPlain()
+	if s.Origin.IsOwn() && isSafe && !s.HasRedisLogin() {
+		return manifest.Escape(s.Value)
+	}
+	return s.PublicValue()
+}
+
+func (in *Init) namesIn(o hints.Origin) []string {
+	names := slices.Clone(in.Folder.NamesByOrigin[o])
+	for _, s := range in.givenSettings {
+		if s.Origin == o && !slices.Contains(names, s.Name) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+func (in *Init) addEnvFile(name string) error {
+	settings, err := in.Folder.ReadSettings(in.dir, path.Clean(name))
+	if err != nil {
+		return errors.New(compose.Describe(err, in.dir))
+	}
+	in.givenSettings = append(in.givenSettings, settings...)
+	return nil
+}
+
+// CheckComposeFiles returns the error of a compose file from which init would take the processes. It only tells of any other.
+func (in *Init) CheckComposeFiles() error {
+	for _, u := range in.Folder.Unreadable {
+		if path.Dir(u.File) == "." && !in.isGiven[Start.Key()] {
+			return fmt.Errorf("%s cannot be read: %s; fix that, or name the processes with --start and their settings with --env-file", u.File, u.Why)
+		}
+		in.Tell("not read", u.File+": "+u.Why)
+	}
+	return nil
+}

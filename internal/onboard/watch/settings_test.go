@@ -1,0 +1,43 @@
+package watch
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestTheManifestRefersToTheSettingsAndHasNoneOfTheirValues(t *testing.T) {
+	const api = "services:\n  api: {build: ., command: api, env_file: .env, environment: {MODE: base, EMPTY: '', PATH: /opt}}\n"
+	for want, files := range map[string]map[string]string{
+		"map[EMPTY: MODE:MadeUp1 SORT_KEY:MadeUp2]": {
+			"compose.yaml": api, "compose.override.yaml": "services: {api: {environment: {MODE: MadeUp1}}}", ".env": "SORT_KEY=MadeUp2", ".env.example": "OLD=1",
+		},
+		"map[MODE:base OLD:MadeUp]":            {"compose.yaml": api, ".env.example": "OLD=MadeUp"},
+		"map[A:MadeUp2 PEM:BEGIN\nMadeUp==\n]": {"Procfile": "web: ./api", ".env": "PEM=\"BEGIN\nMadeUp==\n\"\nA=MadeUp1", ".env.local": "A=MadeUp2"},
+		"map[CACHE:redis://cache]":             {"Procfile": "web: ./api", ".env": "CACHE=redis://:MadeUp@cache"},
+		"map[NAMED_IN_LOG:MadeUp]":             {"Procfile": "web: ./api", "config/dev.env": "NAMED_IN_LOG=MadeUp\nOTHER=1"},
+		"there is no file .env":                {"compose.yaml": api},
+		".env: line 1 is not a valid":          {"Procfile": "web: ./api", ".env": "+MadeUp"},
+	} {
+		in := initIn(t, files)
+		in.Propose()
+		in.Prepare(true)
+		in.addVariablesThatLogNames("KeyError: NAMED_IN_LOG", false)
+		target, err := in.Target()
+		if got := fmt.Sprint(target.App.Env, err); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if text := fmt.Sprint(string(in.Draft.Render("")), err); strings.Contains(text, "MadeUp") {
+			t.Errorf("a value was copied:\n%s", text)
+		}
+	}
+}
+
+func TestAServiceOfAnotherProfileIsNotStarted(t *testing.T) {
+	for profiles, want := range map[string]int{"": 0, "COMPOSE_PROFILES=batch": 1} {
+		in := initIn(t, map[string]string{".env": profiles, "compose.yaml": "services: {api: {build: ., command: a}, relay: {build: ., command: b, profiles: [batch]}}"})
+		if in.Propose(); len(in.Draft.Manifest.Relay.Start) != want {
+			t.Errorf("with %q the relay is %v", profiles, in.Draft.Manifest.Relay.Start)
+		}
+	}
+}
