@@ -39,6 +39,10 @@ type initCommand struct {
 	envAssignments                               []string
 	textsByPart                                  map[watch.Part]*[]string
 
+	records       bool
+	recordOptions watch.RecordOptions
+	recorder      *watch.Recorder
+
 	// givenWords are the arguments so far, for the command that is to be tried next.
 	givenWords []string
 	// awaitsAcceptance means that only --yes is missing, so that the flags for the missing keys would be wrong advice.
@@ -66,6 +70,8 @@ so it keeps its usual addresses and can reach nothing else.
 On a terminal, init asks for what it lacks. The other flags replace what it would
 see. docs/guides/init.md has the details.`,
 		Example: `  outboxtest init
+  outboxtest init --record
+  outboxtest init --record -- npm run e2e
   outboxtest init --start ./service --request "curl localhost:8080/orders -d '{\"sku\":\"a\"}'"
   outboxtest init --start ./service --request 'curl localhost:8080/orders -d sku=a' \
     --request 'curl -X DELETE localhost:8080/orders/$ID'
@@ -73,7 +79,7 @@ see. docs/guides/init.md has the details.`,
   outboxtest init services/orders --start 'node dist/main.js' --relay 'node dist/relay.js' \
     --setup "curl localhost:3000/login -d '{\"name\":\"ann\"}'" \
     --request "curl localhost:3000/orders -H 'Authorization: Bearer \$TOKEN' -d '{\"sku\":\"a\"}'"`,
-		Args: withUsageInArgsError(cobra.MaximumNArgs(1)),
+		Args: withUsageInArgsError(checkInitArgs),
 		RunE: a.withVerdictRecording(c.run),
 	}
 	c.serverFlags.addToCommand(cmd)
@@ -83,6 +89,8 @@ see. docs/guides/init.md has the details.`,
 	set.BoolVar(&c.overwriteManifest, "force", false, "overwrite an existing manifest")
 	set.BoolVar(&c.updatesManifest, "update", false, "write the events and effects that the service has now into the existing manifest, and keep its other lines")
 	set.BoolVar(&c.acceptAllProposals, "yes", false, "ask nothing, and accept what init proposes")
+	set.BoolVar(&c.records, "record", false, "offer the service at its usual port, and take the requests that you send until Enter, or those of a command after --")
+	set.IntVar(&c.recordOptions.Port, "record-port", 0, "with --record, offer the service at `PORT` instead")
 	set.BoolVar(&c.startsNothing, "no-trial", false, "start nothing, and write only what the flags say")
 	set.BoolVar(&c.skipsQuickRun, "no-quick", false, "stop when the manifest is written")
 	set.BoolVar(&c.skipsIsolation, "no-isolate", false, "give the service its addresses by variables, so that the manifest also works on macOS")
@@ -97,7 +105,11 @@ see. docs/guides/init.md has the details.`,
 var notInNamePattern = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 
 func (c *initCommand) run(cmd *cobra.Command, args []string) (verdict properties.Verdict, err error) {
-	ctx, folder := cmd.Context(), cmp.Or(cmd.Flags().Arg(0), ".")
+	args, c.recordOptions.Command = splitInitArgs(cmd)
+	if err := c.checkRecordFlags(cmd); err != nil {
+		return "", err
+	}
+	ctx, folder := cmd.Context(), cmp.Or(cmp.Or(args...), ".")
 	if c.updatesManifest {
 		return properties.Pass, c.update(cmd, filepath.Join(folder, c.manifestFileName))
 	}
@@ -144,6 +156,16 @@ func (c *initCommand) run(cmd *cobra.Command, args []string) (verdict properties
 		c.linePrinter.printLineToPaste("next", c.serverFlags.nextCommand("doctor", path))
 		return properties.Pass, nil
 	}
+	return c.startServersAndWatch(ctx, o, path)
+}
+
+func (c *initCommand) startServersAndWatch(ctx context.Context, o harness.Options, path string) (verdict properties.Verdict, err error) {
+	if c.records {
+		if err := c.openRecorder(); err != nil {
+			return "", err
+		}
+		defer c.recorder.Close()
+	}
 	likely := targets.Target{Manifest: c.service.Draft.Manifest}
 	likely.Broker.Kind = cmp.Or(likely.Broker.Kind, string(c.service.Folder.Broker))
 	err = c.app.withHarnessSession(ctx, o.For(likely), func(s *harness.Session) (err error) {
@@ -168,6 +190,9 @@ func (c *initCommand) askForMissing(ctx context.Context, parts ...watch.Part) er
 // watchAndTest watches the service and writes the manifest, however far it got. It then runs the quick plan.
 func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o harness.Options, path string) (properties.Verdict, error) {
 	found, err := c.watchService(ctx, session.Of(session.Handle(*s)))
+	if err != nil && c.records && !c.recorder.HasRequests() { // there is nothing to keep
+		return "", addFlagNamesToManifestErrors(err)
+	}
 	target, writeErr := c.writeManifest(path)
 	if err != nil {
 		return "", addFlagNamesToManifestErrors(err)
@@ -218,7 +243,7 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 	if err := c.confirmRisks(ctx, c.service.RisksWithoutIsolation()); err != nil {
 		return nil, err
 	}
-	found, err := c.service.Watch(ctx, s)
+	found, err := c.recordAndWatch(ctx, s)
 	if err != nil {
 		return nil, err
 	}

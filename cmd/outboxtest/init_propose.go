@@ -19,7 +19,7 @@ import (
 // propose shows what the folder says about the service, and has it confirmed. It reports whether the service can be watched.
 func (c *initCommand) propose(ctx context.Context) (canStart bool, err error) {
 	lacks := func(part watch.Part) bool { return slices.Contains(c.service.Finish(), part.Key()) }
-	proposesStart, proposesRequests := lacks(watch.Start), lacks(watch.Request) && !c.service.HasGivenDocument()
+	proposesStart, proposesRequests := lacks(watch.Start), lacks(watch.Request) && !c.service.HasGivenDocument() && !c.records
 	if err := c.service.CheckComposeFiles(); err != nil {
 		return false, exit.BadInput("%v", err)
 	}
@@ -36,7 +36,7 @@ func (c *initCommand) propose(ctx context.Context) (canStart bool, err error) {
 	switch {
 	case c.terminal != nil && (proposesStart || proposesRequests):
 		isAccepted, err := c.confirmProposal(ctx)
-		return isAccepted || !lacks(watch.Request), err
+		return isAccepted || c.records || !lacks(watch.Request), err
 	case proposesRequests && !c.acceptAllProposals && !c.startsNothing:
 		c.linePrinter.printLineToPaste("next", "to accept this: "+c.nextAttempt("--yes"))
 		c.awaitsAcceptance = proposesStart
@@ -57,6 +57,9 @@ func (c *initCommand) confirmProposal(ctx context.Context) (isAccepted bool, err
 			return false, err
 		}
 	}
+	if c.records {
+		return false, nil
+	}
 	return false, c.askForMissing(ctx, watch.Request)
 }
 
@@ -68,9 +71,10 @@ func (c *initCommand) confirm(ctx context.Context, q dialogue.Question) (isConfi
 	return isConfirmed, err
 }
 
-// wordsOf returns the arguments of a command, except for --force.
+// wordsOf returns the arguments of a command, except for --force and the command of --record.
 func wordsOf(cmd *cobra.Command) []string {
-	words := slices.Clone(cmd.Flags().Args())
+	folders, _ := splitInitArgs(cmd)
+	words := slices.Clone(folders)
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch list, isList := f.Value.(pflag.SliceValue); {
 		case f.Name == "force":
@@ -94,7 +98,13 @@ func (c *initCommand) nextAttempt(more ...string) string {
 	for _, word := range c.givenWords {
 		words = append(words, secretPattern.ReplaceAllString(word, "${1}${2}SECRET$3"))
 	}
-	return report.ShellCommand(append(words, more...)...)
+	if words = append(words, more...); len(c.recordOptions.Command) > 0 {
+		words = append(words, "--")
+	}
+	for _, word := range c.recordOptions.Command {
+		words = append(words, secretPattern.ReplaceAllString(word, "${1}${2}SECRET$3"))
+	}
+	return report.ShellCommand(words...)
 }
 
 // printNextAttempt prints the command to try after a failure, with a place for what init could not find.

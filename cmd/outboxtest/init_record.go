@@ -1,0 +1,82 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os/exec"
+
+	"github.com/spf13/cobra"
+
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/dialogue"
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
+)
+
+// splitInitArgs separates the folder from the command of --record. Without that flag, -- only ends the flags.
+func splitInitArgs(cmd *cobra.Command) (folders, command []string) {
+	args, dash := cmd.Flags().Args(), cmd.ArgsLenAtDash()
+	if records, _ := cmd.Flags().GetBool("record"); !records || dash < 0 {
+		return args, nil
+	}
+	return args[:dash], args[dash:]
+}
+
+func checkInitArgs(cmd *cobra.Command, _ []string) error {
+	folders, _ := splitInitArgs(cmd)
+	return cobra.MaximumNArgs(1)(cmd, folders)
+}
+
+// checkRecordFlags refuses a recording that could not work, before anything is started.
+func (c *initCommand) checkRecordFlags(cmd *cobra.Command) error {
+	o := c.recordOptions
+	if !c.records {
+		if o.Port != 0 {
+			return exit.BadInput("--record-port needs --record")
+		}
+		return nil
+	}
+	for _, flag := range []string{string(watch.Request), string(watch.Requests), string(watch.Order), "no-trial", "update"} {
+		if cmd.Flags().Changed(flag) {
+			return exit.BadInput("--record starts the service, and takes the requests that you send to it: leave out --%s", flag)
+		}
+	}
+	switch {
+	case o.Port < 0 || o.Port > math.MaxUint16:
+		return exit.BadInput("--record-port %d: give a port from 1 to %d", o.Port, math.MaxUint16)
+	case len(o.Command) > 0:
+		if _, err := exec.LookPath(o.Command[0]); err != nil {
+			return exit.BadInput("the command after -- cannot be run (%v); give a program and its arguments as separate words", errors.Unwrap(err))
+		}
+	case !isTerminal(c.app.stdin):
+		return exit.BadInput("--record ends at Enter, and there is no terminal; give a command that sends the requests, as in: outboxtest init --record -- npm run e2e")
+	}
+	return nil
+}
+
+// openRecorder takes the port, so that nobody waits for servers and a build only to learn that it is taken.
+func (c *initCommand) openRecorder() (err error) {
+	o := c.recordOptions
+	o.AwaitEnter = dialogue.NewTerminal(c.app.stdin, c.app.stderr).AwaitEnter
+	o.ShowOutput = func(line string) { fmt.Fprintln(c.app.stderr, "  "+line) }
+	c.recorder, err = c.service.NewRecorder(o)
+	return explainRecordError(err)
+}
+
+// recordAndWatch only watches if there is no --record.
+func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session) (*watch.Findings, error) {
+	if !c.records {
+		return c.service.Watch(ctx, s)
+	}
+	found, err := c.recorder.Watch(ctx, s)
+	return found, explainRecordError(err)
+}
+
+func explainRecordError(err error) error {
+	if errors.As(err, new(watch.RecordError)) {
+		return exit.BadInput("--record: %v", err)
+	}
+	return err
+}

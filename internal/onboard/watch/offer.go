@@ -1,0 +1,220 @@
+package watch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/capture"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+)
+
+// offer is one start of the service during a recording. It never skips the clock, which would let a person's login expire.
+type offer struct {
+	*watcher
+	recorder *Recorder
+	app      *target.Instance
+	end      context.CancelCauseFunc
+	// reading guards the connection to the database.
+	reading sync.Mutex
+	// openWrites counts the writes that are not printed yet. Their events wait for that.
+	openWrites      atomic.Int32
+	shownEventCount int
+}
+
+// offerToOwner lets the recorder's clients use the service.
+func (w *watcher) offerToOwner(ctx context.Context, r *Recorder) error {
+	ctx, end := context.WithCancelCause(ctx)
+	o := &offer{watcher: w, recorder: r, app: w.live.Instances.Get(faults.App.Instance(0)), end: end}
+	var waiting sync.WaitGroup
+	defer func() {
+		end(nil)
+		waiting.Wait()
+		o.withDatabase(ctx, nil) // a request may still be reading
+	}()
+	if err := o.open(ctx); err != nil {
+		return err
+	}
+	var hasEnded atomic.Bool
+	waiting.Go(func() {
+		r.awaitEnd(ctx)
+		hasEnded.Store(ctx.Err() == nil)
+	})
+	warnOfLimit := sync.OnceFunc(func() { r.tell("record", "The recording is full. Further requests work, and are left out.") })
+	for !hasEnded.Load() {
+		if wait.Sleep(ctx, pollInterval) != nil {
+			return context.Cause(ctx)
+		}
+		if err := w.live.Err(); err != nil && !o.app.Status().IsRunning { // the other roles can be fixed with the recorded requests
+			return err
+		}
+		if o.showEvents(); r.proxy.IsFull() {
+			warnOfLimit()
+		}
+	}
+	r.last.result = o.finish(ctx)
+	return nil
+}
+
+// open invites the clients, unless the service is already seen to lack something.
+func (o *offer) open(ctx context.Context) error {
+	r := o.recorder
+	tables, err := o.readTables(ctx)
+	if err != nil {
+		return err
+	}
+	if r.last.lacksTables = len(tables) == 0 && !r.in.isGiven[Schema.Key()]; r.last.lacksTables {
+		return o.app.NewError(target.StageOrder, "has no tables", "")
+	}
+	o.traffic.withLock(func() { o.traffic.missingTableError, o.traffic.messageLimit = "", maxMessages*har.MaxWrites })
+	if err := r.listen(cmp.Or(o.Target.App.Port, r.in.appPort(), usualPort)); err != nil {
+		return err
+	}
+	o.awaitRestart(ctx)
+	for _, x := range r.proxy.Attach(ctx, o) {
+		r.tell("record", "%s. It had another answer before the restart, so you may have to repeat it.", describeExchange(x))
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return r.invite(ctx)
+}
+
+// finish shows the last events, and says what the recording is worth.
+func (o *offer) finish(ctx context.Context) error {
+	r := o.recorder
+	_ = wait.Sleep(ctx, quietTime) // the recording has ended even if the service is stopped now
+	o.showEvents()
+	if failure := r.commandFailure(); failure != "" {
+		r.tell("record", "%s. Only the requests that have worked count.", failure)
+	}
+	_, unusable := r.recording()
+	if unusable == nil {
+		return errRecorded
+	}
+	exchanges := r.proxy.Exchanges()
+	if i := slices.IndexFunc(exchanges, hasFailed); i >= 0 {
+		return RecordError{fmt.Errorf("%w\n  The service answered %s. Its log ends with:\n%s", unusable, describeExchange(exchanges[i]), o.app.LogTail())}
+	}
+	return RecordError{unusable}
+}
+
+// Dial implements [capture.Service].
+func (o *offer) Dial(ctx context.Context) (net.Conn, error) { return o.app.Dial(ctx) }
+
+// Watch implements [capture.Service]. It prints the request, or ends this start if another might serve the request better.
+func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
+	if x.IsWrite() {
+		o.openWrites.Add(1)
+		defer o.openWrites.Add(-1)
+	}
+	begin := o.live.Elapsed()
+	if send(); hasFailed(*x) {
+		_ = wait.Sleep(ctx, 3*pollInterval) // a refused connection or the app's exit may be noticed after the answer
+	}
+	if o.awaitRestart(ctx); capture.IsAsset(*x) {
+		return
+	}
+	o.withDatabase(ctx, func() {
+		if hasFailed(*x) && o.mayLackSomething() {
+			o.recorder.last.hasFailedRequest = true
+			o.end(o.app.NewError(target.StageOrder, "failed at "+describeExchange(*x), ""))
+			return
+		}
+		text := describeExchange(*x)
+		if x.IsWrite() {
+			rows := o.rowsSince(ctx, begin)
+			x.HasRows, text = rows != "", text+", "+cmp.Or(rows, "no rows")
+		}
+		o.recorder.tell("request", "%s", text)
+	})
+}
+
+// withDatabase waits for its turn, and calls use unless this start has ended.
+func (o *offer) withDatabase(ctx context.Context, use func()) {
+	o.reading.Lock()
+	defer o.reading.Unlock()
+	if ctx.Err() == nil {
+		use()
+	}
+}
+
+// hasFailed does not count a read without an answer, because a browser drops those when it leaves a page.
+func hasFailed(x har.Exchange) bool {
+	return x.Status >= http.StatusInternalServerError || x.Status == 0 && x.IsWrite()
+}
+
+// awaitRestart waits while [watcher.watchUnlessStopped] is about to end this start.
+func (o *offer) awaitRestart(ctx context.Context) {
+	for ctx.Err() == nil && o.ShouldStop(o.live.Instances.Attempts(), o.traffic.destinations.Uses()) {
+		_ = wait.Sleep(ctx, pollInterval) // the loop looks at the context
+	}
+}
+
+func (o *offer) mayLackSomething() (mayLack bool) {
+	o.traffic.withLock(func() { mayLack = o.traffic.missingTableError != "" || !o.traffic.hasAppLoggedIn })
+	return !o.recorder.passesFailures && (mayLack || o.lacksDestination())
+}
+
+// rowsSince lists what the app has committed since that time, as in "insert orders, insert outbox".
+func (o *offer) rowsSince(ctx context.Context, begin time.Duration) string {
+	seen, err := o.read(context.WithoutCancel(ctx), nil) // a cancelled query would close the connection
+	if err != nil {
+		return "unknown rows"
+	}
+	var rows []string
+	for _, c := range seen.Changes {
+		row := c.Kind + " " + infer.BareName(c.Definition.Name)
+		if c.At >= begin && c.Program == string(faults.App) && !slices.Contains(rows, row) {
+			rows = append(rows, row)
+		}
+	}
+	return strings.Join(rows, ", ")
+}
+
+func (o *offer) showEvents() {
+	published := o.traffic.published()
+	if o.openWrites.Load() > 0 {
+		return
+	}
+	for _, p := range published[o.shownEventCount:] {
+		o.recorder.tell("event", "%s, from the %s", withoutTokens(p.Topic), p.role)
+	}
+	o.shownEventCount = len(published)
+}
+
+func describeExchange(x har.Exchange) string {
+	name := x.Method + " " + withoutTokens(x.URI)
+	switch x.Status {
+	case 0:
+		return name + ": no answer"
+	case http.StatusSwitchingProtocols:
+		return name + ": a WebSocket, whose messages are not recorded"
+	}
+	return fmt.Sprintf("%s: HTTP %d", name, x.Status)
+}
+
+var longWord = regexp.MustCompile(`[\w%=+-]{20,}`)
+
+// withoutTokens leaves out the query and the long ids of a path. Which of them are secrets is not known yet.
+func withoutTokens(uri string) string {
+	path, _, _ := strings.Cut(uri, "?")
+	return longWord.ReplaceAllStringFunc(path, func(word string) string {
+		if strings.ContainsAny(word, "0123456789") {
+			return "..."
+		}
+		return word
+	})
+}
