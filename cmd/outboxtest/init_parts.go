@@ -98,6 +98,9 @@ func (c *initCommand) ask(ctx context.Context, part watch.Part) error {
 	}
 	described, _ := findInitPart(func(p initPart) bool { return p.Part == part })
 	q := dialogue.Question{Text: described.question, Help: []string{"For example: " + described.example}}
+	if part == watch.Request {
+		q.Help = append(q.Help, "Or press Enter, and then send your requests to outboxtest init --force --record.")
+	}
 	if part == watch.Start {
 		for _, p := range c.service.Folder.Starts {
 			q.Help, q.Proposal = append(q.Help, p.Source+" has: "+p.Text), cmp.Or(q.Proposal, p.Text)
@@ -132,7 +135,7 @@ func (c *initCommand) confirmRisks(ctx context.Context, risks []string) error {
 func flagsForFailure(f *diagnosis.Failure) string {
 	switch {
 	case f.Step == diagnosis.App:
-		return " There, app.start is --start, app.env is --env, and app.port is the port in --request."
+		return " There, app.start is --start, and app.env is --env."
 	case f.Step == diagnosis.Order && strings.Contains(f.Fix, "its token"):
 		return " There, --setup sends a login first, and --request can use its token as $TOKEN."
 	case f.Step == diagnosis.Order && strings.Contains(f.Fix, " setup"):

@@ -10,9 +10,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/dialogue"
-	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
-	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 )
 
@@ -24,8 +23,12 @@ func (c *initCommand) propose(ctx context.Context) (canStart bool, err error) {
 		return false, exit.BadInput("%v", err)
 	}
 	lines := c.service.Propose()
-	if err := c.askForMissing(ctx, watch.Start); err != nil || lacks(watch.Start) {
+	if err := c.askForMissing(ctx, watch.Start); err != nil {
 		return false, err
+	}
+	if lacks(watch.Start) {
+		c.printWhatFolderLacks()
+		return false, nil
 	}
 	if proposesRequests && !c.startsNothing {
 		lines = append(lines, c.service.ProposeRequests())
@@ -33,6 +36,7 @@ func (c *initCommand) propose(ctx context.Context) (canStart bool, err error) {
 	for _, p := range slices.CompactFunc(lines, func(a, b watch.Proposed) bool { return a.Text == b.Text }) {
 		c.linePrinter.printLabeledLine(p.Label, "%s", strings.TrimSuffix(p.Text+", from "+p.Source, ", from "))
 	}
+	c.printWhatFolderLacks()
 	switch {
 	case c.terminal != nil && (proposesStart || proposesRequests):
 		isAccepted, err := c.confirmProposal(ctx)
@@ -105,18 +109,4 @@ func (c *initCommand) nextAttempt(more ...string) string {
 		words = append(words, secretPattern.ReplaceAllString(word, "${1}${2}SECRET$3"))
 	}
 	return report.ShellCommand(words...)
-}
-
-// printNextAttempt prints the command to try after a failure, with a place for what init could not find.
-func (c *initCommand) printNextAttempt(found *watch.Findings) {
-	words := c.service.LearnedFlags(found)
-	switch {
-	case found.LacksTables && !c.service.IsGiven(watch.Schema.Key()):
-		words = append(words, "--schema", "FILES or COMMAND")
-	case found.IsUnpolled && !c.service.IsGiven(watch.Relay.Key()):
-		words = append(words, "--relay", "COMMAND")
-	case found.Failure.Step == diagnosis.App && !c.service.IsGiven(watch.Start.Key()):
-		words = append(words, "--start", c.service.Folder.Starts[0].Text)
-	}
-	c.linePrinter.printLineToPaste("next", c.nextAttempt(words...))
 }

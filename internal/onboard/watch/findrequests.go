@@ -70,6 +70,11 @@ func (in *Init) lacksRequests() bool {
 	return len(app.Place)+len(app.SQL) == 0 && !app.Stdio
 }
 
+// HasNoSourceOfRequests reports whether neither the user nor the folder has any. Call it after [Init.ProposeRequests].
+func (in *Init) HasNoSourceOfRequests() bool {
+	return in.lacksRequests() && in.survey.DocumentName == "" && len(in.Folder.RequestFiles) == 0
+}
+
 // surveyOptions returns nil if the requests are known.
 func (in *Init) surveyOptions() *SurveyOptions {
 	if !in.lacksRequests() {
@@ -151,20 +156,20 @@ func (in *Init) LearnedFlags(f *Findings) (words []string) {
 	if in.hasSeenDatabase {
 		words = append(words, "--database", string(in.Database().Kind))
 	}
-	steps := in.Plan.UpToFirstOrder()
-	if isSurveyed := len(steps) > 0 || f.Plan != nil; !isSurveyed || f.Committed.Why != "" {
-		return words
+	return words
+}
+
+// TriedRequests returns the likeliest steps to an order that a survey has sent, if no order got in. --setup and --request take each.
+func (in *Init) TriedRequests(f *Findings) (texts []string) {
+	if f.Committed.Why != "" {
+		return nil
 	}
-	if len(steps) == 0 {
-		steps = []manifest.SetupStep{{Request: manifest.Request{HTTP: "POST /PATH", Body: "BODY"}}}
-	}
-	for _, step := range steps {
+	for _, step := range in.Plan.UpToFirstOrder() {
 		text := "sql " + step.SQL
 		if step.SQL == "" {
-			text = request.AsCurl(step.Request, cmp.Or(m.App.Port, usualPort))
+			text = request.AsCurl(step.Request, cmp.Or(in.Draft.Manifest.App.Port, usualPort))
 		}
-		words = append(words, "--"+string(Setup), text)
+		texts = append(texts, text)
 	}
-	words[len(words)-2] = "--" + string(Request)
-	return words
+	return texts
 }

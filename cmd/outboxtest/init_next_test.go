@@ -1,0 +1,39 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+)
+
+func TestTheNextCommandIsNeverTheOneThatFailed(t *testing.T) {
+	for _, row := range []struct{ step, given, want string }{
+		{diagnosis.App, "", "--tls --start COMMAND"},
+		{diagnosis.App, "--start ./shop", ""},
+		{diagnosis.Schema, "--request ./buy", "--request ./buy --tls --schema dump.sql"},
+		{diagnosis.Schema, "--request ./buy --schema none", ""},
+		{diagnosis.Order, "--request ./buy", "--tls --schema dump.sql --record"},
+		{diagnosis.Order, "--schema none", "--schema none --tls --record"},
+		{diagnosis.Order, "--schema none --record", ""},
+	} {
+		service, err := watch.NewInit(t.Context(), t.TempDir(), "shop")
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := &initCommand{service: service, givenWords: strings.Fields(row.given)}
+		for flag := range slices.Chunk(c.givenWords, 2) {
+			if flag[0] == "--record" {
+				c.records = true
+			} else if err := service.Set(watch.Part(flag[0][2:]), flag[1]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		got := c.commandFor(c.wayOnAfter(&watch.Findings{Failure: &diagnosis.Failure{Step: row.step}}), []string{"--tls"})
+		if strings.TrimPrefix(got, "outboxtest init --force ") != row.want {
+			t.Errorf("%+v: got %q", row, got)
+		}
+	}
+}
