@@ -83,6 +83,7 @@ type Job struct {
 	startMonitor    *StartMonitor
 	poolerObstacles *PoolerObstacles
 	clockChoice     *ClockChoice
+	used            usedDatabase
 
 	startedTrialCount int    // the number of trials that have begun
 	latestLogsDir     string // the log folder of the latest trial

@@ -46,7 +46,7 @@ func LimitsFor(m targets.Target, s scenario.Scenario, o Options) outlook.Limits 
 // starts here.
 func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err error) {
 	l := j.launcher
-	t.launcher = l
+	t.launcher, t.used = l, &j.used
 	t.limits = LimitsFor(l.Target, t.scenario, t.options)
 	t.limits.ConnectsOnDemand, t.limits.DryRun = l.Stack.Broker.Descriptor().ConnectsOnDemand, t.dryRun != nil
 	if t.limits.DryRun || j.cannotBeJudged != nil && !t.limits.HasFaults {
@@ -125,6 +125,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		Consumers: l.Consumers(), EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
 		Names: t.commitLog.Names, Operations: t.commitLog.Operations, Commits: t.commitLog, GivesUpQuery: l.Target.Limits.GivesUp,
 		DeadLetterQueues: l.Target.Limits.DeadLetterQueues(), BuiltinConsumerQueue: l.BrokerLayout().BuiltinConsumerQueue,
+		OldRows: t.used.rows, StuckCount: t.used.stuckCount,
 		State: ledger.NewStateReader(t.stateQueries()), Handlers: l.Target.Handlers, Noun: l.Stack.Broker.Descriptor().Noun,
 	})
 	for _, d := range l.TestedDestinations() {

@@ -30,6 +30,10 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	if err := t.createResources(ctx); err != nil {
 		return err
 	}
+	j.used.readOnce(ctx, t)
+	if err := j.used.checkNames(t.launcher.Target.Manifest); err != nil {
+		return &PreparationError{err}
+	}
 	if err := t.launcher.StartServices(t.instances, out.LogsDir); err != nil {
 		return &PreparationError{err}
 	}
@@ -38,7 +42,7 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 			return &PreparationError{err}
 		}
 	}
-	hasSetup := len(t.launcher.Target.Setup) > 0
+	hasSetup := len(t.launcher.Target.Setup) > 0 || j.used.mayPublish
 	if hasSetup {
 		if err := j.runSetup(ctx, t, out); err != nil {
 			return &PreparationError{err}
@@ -53,8 +57,8 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	// The history is still empty. The time so far must not count as the time that a role needs to start.
 	t.recorder.StartTime = t.recorder.Now()
 	t.createRemainingComponents(j)
-	if hasSetup {
-		return t.ledgers.IgnoreSetup(ctx)
+	if t.ledgers.IgnoreEarlierRows(ctx, hasSetup); hasSetup {
+		return t.ledgers.IgnoreEarlierMessages(ctx)
 	}
 	return nil
 }
@@ -64,7 +68,7 @@ type earlyPhase string
 
 const (
 	phaseDeployment earlyPhase = "deployment" // a Debezium connector gets its slot and its first offset
-	phaseSetup      earlyPhase = "setup"      // the manifest's setup steps run
+	phaseSetup      earlyPhase = "setup"      // the manifest's setup steps run, and the relay sends the old events of a dump
 )
 
 // runBeforeHistory runs a phase in a fault-free trial of its own, on the same database, stream and side services. Its
@@ -87,6 +91,7 @@ func (j *Job) runBeforeHistory(ctx context.Context, t *trial, out *Outcome, phas
 		}
 	}()
 	s.createRemainingComponents(j)
+	s.ledgers.IsBeforeHistory = true
 	s.recordHistoryHeader()
 	play := s.playSetup
 	if phase == phaseDeployment {
@@ -157,6 +162,7 @@ func (t *trial) playSetup(ctx context.Context) error {
 	if err := t.awaitSetupDrained(ctx); err != nil {
 		return err
 	}
+	t.used.learnFrom(t.ledgers.LastSnapshot)
 	return t.instances.ShutDown(ctx)
 }
 
@@ -174,6 +180,13 @@ func (t *trial) awaitSetupDrained(ctx context.Context) error {
 		}
 		before := step
 		step = recorder.Ask(t.recorder, func(f *outlook.Fold, now time.Duration) outlook.Step { return f.Pace().StepAfterSetup(since, now) })
+		areRelaysIdle := recorder.Ask(t.recorder, func(f *outlook.Fold, now time.Duration) bool {
+			return now > since+t.limits.Deadline.Time && f.Pace().AreRelaysIdle(now)
+		})
+		if (areRelaysIdle || step == outlook.GiveUp) && t.used.takeAsStuck(t.ledgers) {
+			step = outlook.Wait
+			return false, t.ledgers.ReadNow(ctx)
+		}
 		return step != outlook.Wait && step == before, t.health.Err()
 	})
 	if err != nil || step == outlook.Finish || t.dryRun != nil {

@@ -76,6 +76,9 @@ func (s *SharedSetup) keepOnce(ctx context.Context, t *trial) {
 // dumpSetup returns an error if the setup is seen to have left more than rows, or something that belongs to this trial.
 func (t *trial) dumpSetup(ctx context.Context) (_ *database.Dump, err error) {
 	l := t.launcher
+	if l.HasDumpOnDisk() {
+		return nil, errors.New("restoring a large dump takes longer than the setup")
+	}
 	var slots []database.Slot
 	if db, ok := t.db.(database.Slotted); ok {
 		if slots, err = db.Slots(ctx); err != nil {

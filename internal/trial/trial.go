@@ -52,6 +52,7 @@ type trial struct {
 
 	launcher    *target.Launcher
 	db          database.Database
+	used        *usedDatabase
 	stream      broker.Stream
 	proxyBoard  *wire.Board
 	recorder    *recorder.Recorder
@@ -93,7 +94,6 @@ type trial struct {
 // returns, every process of the target is dead and every connection is closed.
 func (t *trial) run(ctx context.Context, logs string) error {
 	t.recordHistoryHeader()
-	t.ledgers.IgnoreInitialRows(ctx)
 	err := t.runWithTargetProcesses(ctx, logs, func(ctx context.Context) error {
 		if t.live != nil {
 			return t.live.play(ctx, t)
@@ -206,7 +206,7 @@ func (t *trial) recordHistoryHeader() {
 	m := t.launcher.Target
 	head := &properties.Trial{
 		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: manifest.PropertyClaims(m.Claims), Promise: t.limits.DeadlineForProof(),
-		OrderTable: t.commitLog.OrderTable, Pending: m.Pending != "", Baseline: t.baseline,
+		OrderTable: t.commitLog.OrderTable, Pending: t.ledgers.CountsPending(), Baseline: t.baseline,
 		Waits: &t.limits.Waits, Contest: isContest(m, t.scenario), Sequences: t.scenario.Sequences,
 		Slow: t.scenario.HasSlowPace(), Unordered: m.Limits.Ordering != "",
 	}

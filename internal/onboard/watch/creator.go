@@ -111,6 +111,7 @@ func (w *watcher) findCreator(ctx context.Context) error {
 	type attempt struct {
 		index    int // in [Options.Requests]
 		requests []*manifest.Request
+		typed    manifest.Request // the last of them, without new values
 	}
 	var worked []attempt
 	var steps []infer.Step
@@ -119,7 +120,7 @@ func (w *watcher) findCreator(ctx context.Context) error {
 	refusalByIndex, order, prepared, creator := map[int]*target.TargetError{}, w.newOrder(), 0, -1
 	for i, isSure := 0, false; i < len(w.Requests) && !isSure && len(worked)-prepared < maxCreatorCandidates; i++ {
 		requests := cloneRequests(w.Requests[i].Steps)
-		refusal, err := w.sendGiven(ctx, order, requests)
+		typed, refusal, err := w.sendGivenOrFresh(ctx, order, requests)
 		if err != nil {
 			return err
 		}
@@ -127,7 +128,7 @@ func (w *watcher) findCreator(ctx context.Context) error {
 			firstRefusal, refusalByIndex[i] = cmp.Or(firstRefusal, refusal), refusal
 			continue
 		}
-		if worked, steps = append(worked, attempt{i, requests}), append(steps, order.Steps[len(order.Steps)-1]); w.Requests[i].OnlyPrepares {
+		if worked, steps = append(worked, attempt{i, requests, typed}), append(steps, order.Steps[len(order.Steps)-1]); w.Requests[i].OnlyPrepares {
 			prepared++
 			continue
 		}
@@ -153,6 +154,9 @@ func (w *watcher) findCreator(ctx context.Context) error {
 	for _, a := range worked[:creator+1] {
 		w.place = append(w.place, a.requests...)
 	}
+	// [watcher.findRequest] chooses the new values of the order's own request.
+	own, typed := w.place[len(w.place)-1], worked[creator].typed
+	own.HTTP, own.Body, own.Run, own.Headers = typed.HTTP, typed.Body, typed.Run, typed.Headers
 	w.stepTables, w.laterRequests = seen.TablesFilledBefore(steps, creator), w.Requests[worked[creator].index+1:]
 	w.transition, w.sentBeforeOrders = seen.TransitionIn(steps[creator]), worked[len(worked)-1].index-worked[creator].index
 	return w.moveSingleStepsToSetup(ctx, order.exchanges[:len(w.place)-1])

@@ -63,7 +63,7 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 		if err != nil {
 			return seen, err
 		}
-		changesByOwner[db.Owner()] = changesIn(db.Owner(), tables, commits, origins)
+		changesByOwner[db.Owner()] = changesIn(db.Owner(), tables, commits[w.backlogEnd.commitCount:], origins[w.backlogEnd.commitCount:])
 	}
 	seen.Changes, seen.Programs = changesByOwner[""], w.programs(changesByOwner)
 	for _, p := range seen.Programs {

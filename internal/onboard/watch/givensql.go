@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -74,7 +77,7 @@ func (in *Init) parseSetup(text string) (steps []manifest.SetupStep, _ error) {
 func findSQLFiles(folder fs.FS, text string) (all hints.Migrations, err error) {
 	for _, word := range request.SplitPaths(text) {
 		isSQL := strings.HasSuffix(strings.ToLower(word), ".sql")
-		if isSQL && !strings.ContainsAny(word, "*?[") {
+		if isSQL && !strings.ContainsAny(word, "*?[") || isDump(folder, word) {
 			all.Files = append(all.Files, word) // the manifest reports a missing file
 			continue
 		}
@@ -91,6 +94,23 @@ func findSQLFiles(folder fs.FS, text string) (all hints.Migrations, err error) {
 		}
 	}
 	return all, err
+}
+
+var dumpStartPattern = regexp.MustCompile(`^` + sqlfile.ArchiveMagic + `|(?m)^-- (PostgreSQL database|MySQL|MariaDB) dump`)
+
+// isDump goes by the content, because dumps have all kinds of names.
+func isDump(folder fs.FS, name string) bool {
+	dir, isOnDisk := folder.(manifest.Folder)
+	if info, err := fs.Stat(folder, name); !isOnDisk || err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	file, err := os.Open(yamlfile.ResolvePath(string(dir), name))
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	start, err := io.ReadAll(io.LimitReader(file, 128))
+	return err == nil && dumpStartPattern.Match(start)
 }
 
 // noteLeftOutMigrations names the files that init has found and not listed, so that the user can check that choice.

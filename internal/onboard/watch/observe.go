@@ -133,7 +133,12 @@ type watcher struct {
 	orderCount  int
 	callTimes   []time.Duration
 	// lastRedirect describes the answer to the last call, if that was a redirect.
-	lastRedirect string
+	lastRedirect        string
+	lastStatus          int
+	wasLastCallAnswered bool
+	backlogEnd          backlogEnd
+	// isTypedRefused is true while new values are tried for the very first order.
+	isTypedRefused bool
 	// hasRefusedGuess means that the app has refused a request that init had changed.
 	hasRefusedGuess bool
 	// commitDelay is how long after its answer the service commits an order.
@@ -272,6 +277,9 @@ func (w *watcher) startRoles(ctx context.Context) error {
 	w.traffic.forgetPolls()
 	w.found.HasCreatedTables = len(after) > len(before)
 	if err := w.startRelayAndConsumers(ctx); err != nil {
+		return err
+	}
+	if err := w.passBacklog(ctx); err != nil {
 		return err
 	}
 	if err := w.runSetup(ctx); err != nil {

@@ -99,7 +99,7 @@ func (w *watcher) noteMissingOwnTables(ctx context.Context) {
 
 func (w *watcher) programs(changesByOwner map[string][]infer.Change) (list []infer.Program) {
 	for _, c := range w.consumers() {
-		p := infer.Program{Key: c.Key, Host: c.In, HasDatabase: c.Database != nil, Changes: changesByOwner[c.Key], Calls: w.live.CallsOf(faults.Role(c.Key))}
+		p := infer.Program{Key: c.Key, Host: c.In, HasDatabase: c.Database != nil, Changes: changesByOwner[c.Key], Calls: w.callsAfterBacklog(faults.Role(c.Key))}
 		w.traffic.withLock(func() { p.Deliveries = slices.Clone(w.traffic.deliveriesByProgram[c.ProcessKey()]) })
 		list = append(list, p)
 	}

@@ -42,6 +42,7 @@ func (w *watcher) call(ctx context.Context, token, operation string) target.Answ
 	defer w.traffic.withLock(func() { w.traffic.isPlacing = false })
 	w.callTimes = append(w.callTimes, w.live.Elapsed())
 	a := w.live.Place(ctx, scenario.Order{Order: token, Customer: "c1", Operation: operation})
+	w.lastStatus, w.wasLastCallAnswered = a.Response.Status, a.Response.Status != 0 || a.Outcome != properties.Unknown
 	if w.lastRedirect = ""; a.Response.Status/100 == 3 {
 		w.lastRedirect = a.Status
 	}
@@ -80,7 +81,7 @@ func (w *watcher) try(ctx context.Context, r *manifest.Request, n int) (seen inf
 	}
 	for range n {
 		order, a := w.placeOrder(ctx)
-		if w.MayChangeRequest && len(w.callTimes) == 1 {
+		if w.MayChangeRequest && (len(w.callTimes) == 1 || w.isTypedRefused) {
 			a = acceptRedirect(r, a)
 		}
 		if a.Outcome != properties.OK {
@@ -162,13 +163,10 @@ func (w *watcher) errNoSecondOrder(refusals []error, triedCount int) error {
 func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ manifest.Request, why string, _ error) {
 	always, fields := splitFields(typed)
 	fields, w.typedPlace = w.preferRepeatedFields(typed, fields)[:min(len(fields), maxTriedFields)], typed
-	// The request as it was typed comes first, so that an error is about what the user knows. One of several was already sent so.
-	if len(w.Requests) == 0 {
-		first := request.WithFresh(typed, always...)
-		if _, err := w.try(ctx, &first, 1); err != nil {
+	if len(w.Requests) == 0 { // one of several was already sent
+		if err := w.tryAsTyped(ctx, &typed, always, fields); err != nil {
 			return typed, "", err
 		}
-		typed.Accepted = first.Accepted
 	}
 	var fallback manifest.Request
 	var mainTable string
@@ -224,7 +222,7 @@ func splitFields(r manifest.Request) (keys, others []request.Field) {
 	return keys, others
 }
 
-// combinations lists the sets of fields that get new values: none, each one, each pair, and all.
+// combinations lists the sets of fields that get new values: none, each one, each pair, and then ever more of the likeliest.
 func combinations(fields []request.Field) [][]request.Field {
 	sets := [][]request.Field{nil}
 	for _, f := range fields {
@@ -235,8 +233,8 @@ func combinations(fields []request.Field) [][]request.Field {
 			sets = append(sets, []request.Field{f, other})
 		}
 	}
-	if len(fields) > 2 {
-		sets = append(sets, fields)
+	for n := 3; n <= len(fields); n++ {
+		sets = append(sets, fields[:n])
 	}
 	return sets
 }

@@ -32,6 +32,8 @@ type traffic struct {
 	// format decodes the bodies, and has no rules.
 	format   manifest.EventReader
 	messages []publish
+	// messageCount also counts the publishes beyond the limit.
+	messageCount int
 	// further holds what went to the destinations after the first.
 	further furtherTraffic
 	// deliveriesByProgram holds the messages that each process has received.
@@ -77,6 +79,9 @@ func (t *traffic) observe(o wire.Observation) {
 		t.noteError(errorText)
 	} else if saysTableIsMissing(errorText) {
 		t.missingTableErrorByOwner[o.Link.Role] = errorText
+	}
+	if recorder.IsPublish(o) {
+		t.messageCount++
 	}
 	isDelivery := l.Kind() == label.KindDeliver || l.Kind() == label.KindGet
 	switch m := o.Event.Message; {

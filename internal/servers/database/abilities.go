@@ -33,6 +33,24 @@ type SlotLister interface {
 	ListLogicalSlots(ctx context.Context) ([]LogicalSlot, error)
 }
 
+// BaseKeeper is a [Server] that copies a database much faster than it loads a dump.
+type BaseKeeper interface {
+	// SetTemplateOnBase is [Server.SetTemplate] with load before apply. It keeps the result of load for the next call with the
+	// same key. It returns the slots that load has created.
+	SetTemplateOnBase(ctx context.Context, key string, load, apply CreateSchema) ([]LogicalSlot, error)
+}
+
+// ManyRows is the size from which a table or a result is too large to be read or changed all the time.
+const ManyRows = 2000
+
+// Narrowing is a [Database] that can tell new rows from those of a [BaseKeeper]'s dump.
+type Narrowing interface {
+	// NewRowConditions returns two conditions for a large table of an untouched database, which hold for its other copies too.
+	// The first selects all rows that were written after the dump. The second needs no scan, and selects those that a sequence
+	// numbers from now on. Each is "" if there is none.
+	NewRowConditions(ctx context.Context, table string) (written, added string)
+}
+
 // Inventoried is a [Database] whose settings can make a crash destroy what was committed.
 type Inventoried interface {
 	TakeInventory(ctx context.Context) (server.LossFinder, error)

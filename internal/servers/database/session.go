@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"errors"
+	"io"
 
 	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
 )
@@ -11,8 +12,8 @@ import (
 type Session interface {
 	// DatabaseName returns the name of the session's database.
 	DatabaseName() string
-	// ApplySchemaFiles applies the texts of files as the engine's own client would. A file's mistake is a [*SchemaError].
-	ApplySchemaFiles(ctx context.Context, files []string) error
+	// ApplySchemaFiles applies files as the engine's own client would. A file's mistake is a [*SchemaError].
+	ApplySchemaFiles(ctx context.Context, files []io.Reader) error
 	// Run runs one or more statements, and returns the first row of the last result that has one, without its NULLs. The
 	// statements' own failure is a [*RefusedError] or [ErrOpenTransaction].
 	Run(ctx context.Context, sql string) (firstRow map[string]string, err error)

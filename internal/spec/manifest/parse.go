@@ -89,14 +89,14 @@ func readSchemaFiles(at string, names []string, dir fs.FS, f *problemList) []str
 		if f.hasProblem(key) {
 			continue
 		}
-		text, err := fs.ReadFile(dir, name)
+		text, err := readSchemaFile(dir, name)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			f.add(key, "there is no file %s; paths start at the manifest's folder", name)
 		case err != nil:
 			f.add(key, "the file cannot be read: %v", err)
 		default:
-			texts = append(texts, string(yamlfile.ToUTF8(text)))
+			texts = append(texts, text)
 		}
 	}
 	return texts

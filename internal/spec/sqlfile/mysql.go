@@ -21,7 +21,7 @@ var (
 		`grant|revoke|set (password|role|default role)|flush|install|uninstall|alter instance|change (master|replication)|` +
 		`(start|stop) (all )?(slaves?|replicas?|group_replication)|reset|purge|shutdown|restart|kill) `)
 	// serverSettingPattern matches a SET for the whole server. A dump also turns off the binary log, which the ledger reads.
-	serverSettingPattern    = regexp.MustCompile(`^set (.*, )?((global|persist|persist_only) |@ @(global|persist|persist_only)\.)|^set .*sql_log_bin`)
+	serverSettingPattern    = regexp.MustCompile(`^set ((.*, )?((global|persist|persist_only) |@ @(global|persist|persist_only)\.)|.*sql_log_bin)`)
 	mysqlTablespacePattern  = regexp.MustCompile(`^(create|alter|drop) (undo )?tablespace `)
 	mysqlTransactionPattern = regexp.MustCompile(`^(begin (work )?$|(start transaction|commit|rollback|savepoint|release|xa) )`)
 	createDatabasePattern   = regexp.MustCompile(`^create (?:or replace )?(?:database|schema) (?:if not exists )?(\S+)`)
@@ -32,12 +32,34 @@ var (
 // ReadMySQL is like [Read] for a file that the mysql client would read. It leaves out Down sections, DEFINER clauses, and
 // statements about databases, accounts and the server. It takes the name of the file's own database out of qualified names.
 // No statement has its delimiter. The result is the same for every server.
-func ReadMySQL(sql string, _ Server) (statements []Statement, _ *Problem) {
-	if strings.HasPrefix(sql, "#!") {
-		return nil, scriptProblem()
-	}
+func ReadMySQL(sql string, _ Server) ([]Statement, *Problem) {
+	p, problem := newMySQLFile().readPart(sql, true)
+	return p.statements, problem
+}
+
+// finishedStatements leaves the text from the last statement at which a new scanner can begin for the next part.
+func finishedStatements(sql string, isLast bool) ([]mysqlStatement, part) {
 	all := slices.DeleteFunc(splitMySQL(sql), func(s mysqlStatement) bool { return s.isDown })
-	f := newMySQLFile(sql, all)
+	if isLast {
+		return all, part{usedBytes: len(sql)}
+	}
+	for i, s := range slices.Backward(all) {
+		if s.canBeginPart {
+			return all[:i], part{usedBytes: s.start}
+		}
+	}
+	return nil, part{}
+}
+
+func (f *mysqlFile) readPart(sql string, isLast bool) (part, *Problem) {
+	if strings.HasPrefix(sql, "#!") {
+		return part{}, scriptProblem()
+	} else if strings.HasPrefix(sql, ArchiveMagic) {
+		return part{}, &Problem{What: "it is a dump of PostgreSQL", Fix: "choose that database, or give the output of mysqldump"}
+	}
+	all, result := finishedStatements(sql, isLast)
+	f.sql = sql
+	f.noteNames(all)
 	countedBytes, offset := 0, 0
 	for _, s := range all {
 		text := s.text()
@@ -45,7 +67,7 @@ func ReadMySQL(sql string, _ Server) (statements []Statement, _ *Problem) {
 			continue
 		}
 		if problem := f.check(s, text); problem != nil {
-			return nil, problem
+			return part{}, problem
 		}
 		if s.textAt(0) == "use" {
 			continue
@@ -55,9 +77,9 @@ func ReadMySQL(sql string, _ Server) (statements []Statement, _ *Problem) {
 			kind = TransactionControl
 		}
 		countedBytes, offset = s.start, offset+utf8.RuneCountInString(sql[countedBytes:s.start])
-		statements = append(statements, Statement{Kind: kind, SQL: f.portableSQL(s), Offset: offset})
+		result.statements = append(result.statements, Statement{Kind: kind, SQL: f.portableSQL(s), Offset: offset})
 	}
-	return statements, nil
+	return result, nil
 }
 
 // mysqlFile is the state of [ReadMySQL].
@@ -71,8 +93,9 @@ type mysqlFile struct {
 	isInSystemDatabase bool
 }
 
-func newMySQLFile(sql string, all []mysqlStatement) *mysqlFile {
-	f := &mysqlFile{sql: sql, objects: map[string]bool{}}
+func newMySQLFile() *mysqlFile { return &mysqlFile{objects: map[string]bool{}} }
+
+func (f *mysqlFile) noteNames(all []mysqlStatement) {
 	var used, written, created string
 	for _, s := range all {
 		text := s.text()
@@ -95,8 +118,7 @@ func newMySQLFile(sql string, all []mysqlStatement) *mysqlFile {
 			}
 		}
 	}
-	f.database = cmp.Or(used, written, created)
-	return f
+	f.database = cmp.Or(f.database, used, written, created)
 }
 
 func isSystemDatabase(name string) bool {

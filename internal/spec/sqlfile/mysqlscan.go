@@ -30,6 +30,8 @@ type mysqlStatement struct {
 	start, end int
 	tokens     []mysqlToken
 	isDown     bool
+	// canBeginPart is true outside a DELIMITER and a StatementBegin.
+	canBeginPart bool
 }
 
 // MySQLStatements is like [Statements] for a text of MySQL.
@@ -98,7 +100,7 @@ func (s *mysqlScanner) scan(at int) (end int) {
 		}
 	}
 	if s.open.end == 0 {
-		s.open.start = at
+		s.open.start, s.open.canBeginPart = at, s.delimiter == ";" && !s.isEnclosed
 	}
 	if s.open.end = end; kind != sqltext.VersionMark {
 		s.program.Add(s.sql[at:end])

@@ -22,7 +22,12 @@ type piece struct {
 	text string
 	// rows are the lines that follow a COPY FROM stdin.
 	rows string
+	// hasOpenRows means that the text has ended before these lines did.
+	hasOpenRows bool
 }
+
+// endOfRows is the line after the rows of a COPY.
+const endOfRows = `\.`
 
 // Statements returns the statements of a text as they are written, without their semicolons.
 func Statements(sql string) (statements []string) {
@@ -56,7 +61,8 @@ func splitIntoPieces(sql string) (pieces []piece) {
 		case token == ";" && !open.isInside():
 			hasText := start >= 0
 			if endStatement(end); hasText && copyFromStdinPattern.MatchString(pieces[len(pieces)-1].text) {
-				pieces[len(pieces)-1].rows, end = rowsOfCopy(sql, end)
+				last := &pieces[len(pieces)-1]
+				last.rows, end, last.hasOpenRows = rowsOfCopy(sql, end)
 			}
 		case token[0] == '\\':
 			endStatement(at)
@@ -103,17 +109,17 @@ func (n *nesting) add(kind sqltext.Kind, token string) {
 }
 
 // rowsOfCopy returns the lines after the one in which a COPY ends, up to the line \. or the end of the file.
-func rowsOfCopy(sql string, statementEnd int) (rows string, end int) {
+func rowsOfCopy(sql string, statementEnd int) (rows string, end int, isOpen bool) {
 	_, rest, _ := strings.Cut(sql[statementEnd:], "\n")
 	start := len(sql) - len(rest)
 	end = start
 	for line := range strings.Lines(rest) {
-		if strings.TrimRight(line, "\r\n") == `\.` {
-			return sql[start:end], end + len(line)
+		if strings.TrimRight(line, "\r\n") == endOfRows {
+			return sql[start:end], end + len(line), false
 		}
 		end += len(line)
 	}
-	return rest, end
+	return rest, end, true
 }
 
 // nextToken is like [sqltext.Next], but a command of psql is one token.

@@ -1,6 +1,6 @@
 // Package sqlfile turns a schema file, as people save it, into SQL that applies to one existing database. Such a file may
 // be the output of pg_dump or mysqldump, an init script for a client, or a migration with a Down section. The package
-// does no I/O.
+// opens no file.
 package sqlfile
 
 import (
@@ -17,10 +17,12 @@ const (
 	Ordinary Kind = iota
 	// TransactionControl begins or ends a transaction, or a savepoint.
 	TransactionControl
-	// CopyFromStdin needs its [Statement.Rows].
+	// CopyFromStdin needs its [Statement.AllRows].
 	CopyFromStdin
 	// CreateRole makes something that outlasts the database.
 	CreateRole
+	// Dispensable may fail because its object is missing, or because its schema exists. psql would go on after it.
+	Dispensable
 )
 
 // Statement is SQL to send in one request. What is left out of it has become spaces, so a position in it, plus Offset, is
@@ -29,6 +31,8 @@ type Statement struct {
 	Kind      Kind
 	SQL, Rows string
 	Offset    int
+	// moreRows follow Rows in a large file.
+	moreRows *rowReader
 }
 
 // Server describes where a file is applied.
@@ -72,35 +76,70 @@ var (
 		`([^ ,]+(?: ?, ?[^ ,]+)*)(?: with .*| cascade| restrict)?$`)
 	renameOwnerColumnPattern      = regexp.MustCompile(`(?i) rename (\w+ )?owner to `)
 	defaultPrivilegesOwnerPattern = regexp.MustCompile(`(?i)^alter default privileges .*?\bfor (?:role|user) ([^ ,]+)`)
-	createRolePattern             = regexp.MustCompile(`(?i)\bcreate\s+(?:role|user|group)\s+("[^"]+"|\w+)`)
+	createPublicSchemaPattern     = regexp.MustCompile(`(?i)^create schema "?public"?$`)
+	// dispensableInDumpPattern matches what pg_dump --clean begins with, and a policy, which may be for a role that does not exist.
+	dispensableInDumpPattern = regexp.MustCompile(`^(DROP |ALTER (FOREIGN )?(TABLE|DOMAIN|PUBLICATION) .* DROP |SELECT pg_catalog\.lo_unlink|(CREATE|COMMENT ON) POLICY )`)
+	createRolePattern        = regexp.MustCompile(`(?i)\bcreate\s+(?:role|user|group)\s+("[^"]+"|\w+)`)
 )
 
 // Read returns what to send for a file. It leaves out Down sections, statements about databases and about the server,
 // harmless commands of psql, and the ownerships and privileges of roles that neither exist nor are created by the file.
-func Read(sql string, server Server) (statements []Statement, _ *Problem) {
+func Read(sql string, server Server) ([]Statement, *Problem) {
+	p, problem := newFile(server).readPart(sql, true)
+	return p.statements, problem
+}
+
+func newFile(server Server) *file {
+	return &file{isServerManaged: server.IsManaged, roles: slices.Concat(server.Roles, []string{"public", "current_user", "current_role", "session_user"})}
+}
+
+func (f *file) readPart(sql string, isLast bool) (part, *Problem) {
 	if strings.HasPrefix(sql, "#!") {
-		return nil, scriptProblem()
+		return part{}, scriptProblem()
 	}
-	f := file{sql: sql, isServerManaged: server.IsManaged, roles: slices.Concat(server.Roles, []string{"public", "current_user", "current_role", "session_user"})}
-	for _, match := range createRolePattern.FindAllStringSubmatch(sql, -1) {
-		f.roles = append(f.roles, roleName(match[1]))
-	}
-	pieces, countedBytes, offset := upPieces(sql), 0, 0
+	f.sql, f.isDump = sql, f.isDump || strings.Contains(sql, "\n-- PostgreSQL database dump")
+	pieces, result := finishedPieces(sql, isLast)
+	countedBytes, offset := 0, 0
 	for i, p := range pieces {
-		switch {
+		switch f.noteCreatedRoles(p.text); {
 		case p.kind == psqlCommand:
 			if problem := f.checkCommand(p, pieces[max(i-1, 0)]); problem != nil {
-				return nil, problem
+				return part{}, problem
 			}
 		case !f.isNeedless(p.text):
 			if problem := f.checkStatement(p); problem != nil {
-				return nil, problem
+				return part{}, problem
 			}
 			countedBytes, offset = p.start, offset+utf8.RuneCountInString(sql[countedBytes:p.start])
-			statements = append(statements, Statement{Kind: kindOf(p.text), SQL: withoutDatabaseClause(sql[p.start:p.end]), Rows: p.rows, Offset: offset})
+			result.statements = append(result.statements, Statement{Kind: f.kindOf(p.text), SQL: withoutDatabaseClause(sql[p.start:p.end]), Rows: p.rows, Offset: offset})
 		}
 	}
-	return statements, nil
+	return result, nil
+}
+
+// finishedPieces leaves the last statement for the next part, unless that is a COPY whose rows have begun.
+func finishedPieces(sql string, isLast bool) ([]piece, part) {
+	pieces := upPieces(sql)
+	if isLast {
+		return pieces, part{usedBytes: len(sql)}
+	}
+	for i, p := range slices.Backward(pieces) {
+		if p.hasOpenRows {
+			return pieces, part{usedBytes: len(sql), endsInRows: true}
+		} else if p.kind == statement {
+			return pieces[:i], part{usedBytes: p.start}
+		}
+	}
+	return nil, part{}
+}
+
+func (f *file) noteCreatedRoles(text string) {
+	if strings.HasPrefix(text, "INSERT ") { // searching the rows of a dump would take long
+		return
+	}
+	for _, match := range createRolePattern.FindAllStringSubmatch(text, -1) {
+		f.roles = append(f.roles, roleName(match[1]))
+	}
 }
 
 func scriptProblem() *Problem {
@@ -131,8 +170,10 @@ func upPieces(sql string) (pieces []piece) {
 	return pieces
 }
 
-func kindOf(text string) Kind {
+func (f *file) kindOf(text string) Kind {
 	switch {
+	case createPublicSchemaPattern.MatchString(text), f.isDump && dispensableInDumpPattern.MatchString(text):
+		return Dispensable
 	case transactionControlPattern.MatchString(text):
 		return TransactionControl
 	case copyFromStdinPattern.MatchString(text):
@@ -156,6 +197,7 @@ func withoutDatabaseClause(sql string) string {
 type file struct {
 	sql             string
 	isServerManaged bool
+	isDump          bool
 	roles           []string
 	database        string // the one that the file has connected to
 }
@@ -213,6 +255,7 @@ func (f *file) checkCommand(p, previous piece) *Problem {
 		}
 		f.database = argument
 	case slices.Contains([]string{`\restrict`, `\unrestrict`, `\echo`, `\timing`}, name):
+	case name == `\encoding` && f.isDump: // it comes before a \connect, and the dump sets its encoding again
 	case name == `\set` && slices.Contains([]string{"ON_ERROR_STOP", "ECHO", "QUIET", "VERBOSITY"}, argument):
 	case name == `\gexec` && createDatabaseQueryPattern.MatchString(previous.text):
 	case slices.Contains([]string{`\i`, `\ir`, `\include`, `\include_relative`}, name):

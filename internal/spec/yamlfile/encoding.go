@@ -1,6 +1,8 @@
 package yamlfile
 
 import (
+	"io"
+
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -14,4 +16,9 @@ func ToUTF8(raw []byte) []byte {
 		return raw
 	}
 	return text
+}
+
+// NewUTF8Reader is [ToUTF8] for a file of any size.
+func NewUTF8Reader(raw io.Reader) io.Reader {
+	return transform.NewReader(raw, unicode.BOMOverride(encoding.Nop.NewDecoder()))
 }

@@ -29,7 +29,7 @@ type AppliedQuery struct {
 // queryEffects runs all applied queries. After an error it also returns the effects so far.
 func (r *Reader) queryEffects(ctx context.Context) (all []properties.Effect, err error) {
 	for _, a := range r.Applied {
-		effects, err := a.read(ctx)
+		effects, err := a.read(ctx, r.OldRows)
 		effects = slices.DeleteFunc(effects, func(e properties.Effect) bool { return slices.Contains(a.NamesOfOthers, e.Consumer) })
 		if all = append(all, r.withOvertakenEvents(a, effects)...); err != nil {
 			return all, withProgram(err, a.Program)
@@ -62,12 +62,12 @@ func withProgram(err error, program faults.Role) error {
 	return err
 }
 
-func (a *AppliedQuery) read(ctx context.Context) ([]properties.Effect, error) {
+func (a *AppliedQuery) read(ctx context.Context, old *OldRows) ([]properties.Effect, error) {
 	q := query{target.StageApplied, a.SQL, 3, 3, "event id, consumer and the number of effects"}
 	if a.DB.Owner() != "" {
 		q.expectedColumns += ", and it runs on " + a.DB.Owner() + ".database, which has none of the app's tables"
 	}
-	return a.cache.read(ctx, a.DB, q, func(values []any) (properties.Effect, error) {
+	return a.cache.read(ctx, old.Hide(a.DB), q, func(values []any) (properties.Effect, error) {
 		n, ok := database.Count(values[2])
 		if !ok {
 			return properties.Effect{}, &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("the applied query's third column is %v, which is not a number of effects", values[2])}

@@ -94,16 +94,6 @@ func (r *Reader) takeFurtherLedgers() (list []history.Ledger) {
 	return list
 }
 
-func (r *Reader) ignoreSetupAtFurtherDestinations(ctx context.Context) error {
-	for _, d := range r.further {
-		if err := d.readMessagesOfSetup(ctx, &d.setup); err != nil {
-			return err
-		}
-		r.Recorder.At(d.destination).IsFromSetup = d.isFromSetup
-	}
-	return nil
-}
-
 // missingAt returns the types of the events that a destination still lacks of a call, and whether they are due. The caller holds the lock.
 func (o *Operations) missingAt(s faults.Server, c *operationCall) (missing []string, isDue bool) {
 	if name := s.DestinationName(); name != "" {

@@ -15,7 +15,7 @@ func (r *Reader) readGivenUpOrders(ctx context.Context) error {
 		return nil
 	}
 	q := query{target.StageGivesUp, r.GivesUpQuery, 1, 1, "one column: the order's token, its UUID or its row's id"}
-	values, err := r.givenUpCache.read(ctx, r.DB, q, func(values []any) (string, error) { return database.Text(values[0]), nil })
+	values, err := r.givenUpCache.read(ctx, r.OldRows.Hide(r.DB), q, func(values []any) (string, error) { return database.Text(values[0]), nil })
 	orders := make([]string, 0, len(values))
 	for _, value := range values {
 		order := r.OrderToken(value)

@@ -31,7 +31,7 @@ type handlerLog struct {
 
 func (l *handlerLog) queryEffects(ctx context.Context) ([]effectCount, error) {
 	q := query{target.StageApplied, l.config.Handlers.Applied, 3, 3, "the order, the handler and the number of effects"}
-	rows, err := l.rowCache.read(ctx, l.config.DB, q, func(values []any) (effectCount, error) {
+	rows, err := l.rowCache.read(ctx, l.config.OldRows.Hide(l.config.DB), q, func(values []any) (effectCount, error) {
 		n, ok := database.Count(values[2])
 		if !ok || n < 0 || n > maxRows {
 			return effectCount{}, q.errorThat(fmt.Sprintf("'s third column is %v, which is not a number of effects", values[2]), "it returns "+q.expectedColumns)
@@ -87,11 +87,11 @@ func (l *handlerLog) entryOf(e effectCount) properties.Message {
 }
 
 // ignoreEffectsOfSetup makes later readings leave out the effects that exist now, and all effects for the given rows.
-func (l *handlerLog) ignoreEffectsOfSetup(ctx context.Context, rows Rows) error {
+func (l *handlerLog) ignoreEffectsOfSetup(ctx context.Context, rows Rows) {
 	if l.config.Handlers == nil || l.config.Handlers.Applied == "" {
-		return nil
+		return
 	}
-	effects, err := l.queryEffects(ctx)
+	effects, _ := l.queryEffects(ctx) // each later reading reports a bad query
 	isFromSetup := map[string]bool{}
 	for _, e := range effects {
 		isFromSetup[e.order] = true
@@ -101,5 +101,4 @@ func (l *handlerLog) ignoreEffectsOfSetup(ctx context.Context, rows Rows) error 
 	}
 	delete(isFromSetup, "") // an effect without an order may still be one of the trial's
 	l.isFromSetup = isFromSetup
-	return err
 }

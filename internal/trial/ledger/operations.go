@@ -334,7 +334,7 @@ func (r *Reader) countOrders(ctx context.Context, calls []*operationCall) (map[s
 			continue
 		}
 		q := query{target.StageCommitted, c.Query, 1, maxOperationColumns, "the order's token, its UUID or its row's id in its first column"}
-		values, err := r.operationCache.read(ctx, r.DB, q, func(values []any) (string, error) { return database.Text(values[0]), nil })
+		values, err := r.operationCache.read(ctx, r.OldRows.Hide(r.DB), q, func(values []any) (string, error) { return database.Text(values[0]), nil })
 		if wrong, isWrong := errors.AsType[*target.TargetError](err); isWrong {
 			wrong.What = fmt.Sprintf("%s: %s", manifest.OperationKey(c.Name), wrong.What)
 		}

@@ -18,6 +18,8 @@ import (
 // times.
 type orderIndex struct {
 	finder *manifest.OrderFinder
+	// rowIDs has the ids of the rows that the trial has committed as its keys.
+	rowIDs sync.Map
 
 	mu            sync.Mutex
 	resultByValue map[string]orderLookupResult

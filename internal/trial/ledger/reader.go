@@ -34,6 +34,11 @@ type Config struct {
 	CommittedQuery, PendingQuery string
 	Applied                      []*AppliedQuery
 	Footprints                   []*ConsumerFootprint
+	// OldRows is nil if the schema brings no rows. StuckCount of them stay pending.
+	OldRows    *OldRows
+	StuckCount int64
+	// IsBeforeHistory is true in the phase that waits for the events of the setup and of the old rows.
+	IsBeforeHistory bool
 	// GivesUpQuery is the manifest's limits.gives-up, and may be empty.
 	GivesUpQuery string
 	// BuiltinConsumerQueue is read by a process on the real clock. It may be empty.
@@ -251,6 +256,9 @@ func (r *Reader) readCommittedOrders(ctx context.Context) error {
 	}
 	r.LastSnapshot.CommittedRows = rows
 	for _, row := range rows {
+		if _, isKnown := r.orderByRowID[row.ID]; !isKnown && row.ID != "" {
+			r.orders.rowIDs.Store(row.ID, true)
+		}
 		r.orderByRowID.add(row.ID, row.Order)
 	}
 	return nil
@@ -280,7 +288,7 @@ func (r *Reader) queryCommittedRows(ctx context.Context) (Rows, error) {
 
 func (r *Reader) queryOrders(ctx context.Context, sql string) (Rows, error) {
 	q := query{target.StageCommitted, sql, 1, 2, "the order's token and optionally the row's own id"}
-	rows, err := r.rowCache.read(ctx, r.DB, q, func(values []any) (row properties.Row, err error) {
+	rows, err := r.rowCache.read(ctx, r.OldRows.Hide(r.DB), q, func(values []any) (row properties.Row, err error) {
 		token, err := r.orders.findOrderToken(database.Text(values[0]))
 		if err != nil {
 			return row, &target.TargetError{Stage: target.StageCommitted, What: "the first column of the committed query: " + err.Error()}
@@ -290,7 +298,7 @@ func (r *Reader) queryOrders(ctx context.Context, sql string) (Rows, error) {
 		}
 		return row, nil
 	})
-	return r.setup.withoutRows(rows), err
+	return r.setup.withoutRows(sql, rows), err
 }
 
 func (r *Reader) readBrokerLog(ctx context.Context) error {
@@ -311,6 +319,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 	for _, m := range r.withoutCalls(log.Messages) {
 		decoded := r.decode(m)
 		if r.isFromSetup(decoded) {
+			r.ignoreEffectsOf(decoded)
 			continue
 		}
 		m.Data = decoded.Body
@@ -349,6 +358,9 @@ func (r *Reader) eventsIn(m broker.Message, decoded manifest.Message) (events []
 
 func (r *Reader) readState(ctx context.Context) (err error) {
 	r.LastSnapshot.State, err = r.State.Read(ctx)
+	if r.isFinalReading() && r.OldRows != nil && r.OldRows.HasOrders {
+		err = cmp.Or(err, r.State.checkOldDifference(r.LastSnapshot.State))
+	}
 	return r.Notes.CollectErrorInDryRun(err)
 }
 
@@ -362,12 +374,22 @@ func (r *Reader) readAppliedEffects(ctx context.Context) error {
 	return r.Notes.CollectErrorInDryRun(cmp.Or(err, logErr))
 }
 
-// PendingCount runs the manifest's `pending` query. The result is nil if there is none.
+// CountsPending reports whether the pending query says something about the trial's events. It does not while it counts old rows:
+// one of them may leave at any time, and a new one would then go unnoticed.
+func (r *Reader) CountsPending() bool {
+	return r.PendingQuery != "" && (r.StuckCount == 0 || r.IsBeforeHistory)
+}
+
+// PendingCount runs the manifest's `pending` query. The result is nil unless [Reader.CountsPending].
 func (r *Reader) PendingCount(ctx context.Context) (*int64, error) {
-	if r.PendingQuery == "" {
+	if !r.CountsPending() {
 		return nil, nil
 	}
-	value, err := database.QueryValue(ctx, r.DB, r.PendingQuery)
+	db := r.DB
+	if !r.IsBeforeHistory {
+		db = r.OldRows.Hide(db)
+	}
+	value, err := database.QueryValue(ctx, db, r.PendingQuery)
 	if err != nil {
 		return nil, r.Notes.CollectErrorInDryRun(&target.TargetError{Stage: target.StagePending, What: "the pending query fails: " + err.Error(), Mend: "it returns one number"})
 	}
@@ -375,7 +397,7 @@ func (r *Reader) PendingCount(ctx context.Context) (*int64, error) {
 	if !ok {
 		return nil, r.Notes.CollectErrorInDryRun(&target.TargetError{Stage: target.StagePending, What: fmt.Sprintf("the pending query returns %v, not a number", value)})
 	}
-	return &n, nil
+	return new(max(0, n-r.StuckCount)), nil
 }
 
 func (r *Reader) readBacklog(ctx context.Context) error {

@@ -22,8 +22,6 @@ type RowNames struct {
 	idColumn string
 
 	mu sync.Mutex
-	// isInitial holds the ids of the rows that the schema has brought. They are no orders of the trial.
-	isInitial map[string]bool
 	// isOwnerless holds the ids of the rows that no call can have written.
 	isOwnerless map[string]bool
 	// eventsUseOtherID is true if the committed query has a second column, which is then what events name.
@@ -32,7 +30,7 @@ type RowNames struct {
 
 // NewRowNames returns the names for one trial.
 func NewRowNames(committedQuery string, hasFaults bool) *RowNames {
-	return &RowNames{ownerRegister: newOwnerRegister(hasFaults), idColumn: firstColumnOf(committedQuery), isInitial: map[string]bool{}, isOwnerless: map[string]bool{}}
+	return &RowNames{ownerRegister: newOwnerRegister(hasFaults), idColumn: firstColumnOf(committedQuery), isOwnerless: map[string]bool{}}
 }
 
 // firstColumnPattern matches a query whose first result is a plain column, which it may cast to text.
@@ -49,25 +47,11 @@ func firstColumnOf(query string) string {
 	return strings.ToLower(groups[1])
 }
 
-// IgnoreInitialRows keeps the rows that exist now from being taken for orders, or for their effects on the state.
-// Call it before the target starts.
-func (r *Reader) IgnoreInitialRows(ctx context.Context) {
-	r.State.RememberInitial(ctx)
-	if r.Names == nil {
-		return
-	}
-	rows, _ := r.queryCommittedRows(ctx) // the app may still have to create the table, and each later reading reports a bad query
-	for _, row := range rows {
-		r.Names.isInitial[row.Order] = true
-	}
-}
-
 // nameRows replaces the id in each row of the committed query by the token of the row's order.
 func (r *Reader) nameRows(ctx context.Context, rows Rows) (Rows, error) {
 	n := r.Names
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	rows = slices.DeleteFunc(rows, func(row properties.Row) bool { return n.isInitial[row.Order] })
 	hasReadLog := false
 	for i, row := range rows {
 		id := row.Order

@@ -3,6 +3,7 @@ package ledger
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
@@ -11,9 +12,10 @@ import (
 )
 
 // setupTraces is what the ledgers held when the setup had ended. No order had been placed by then, so all of it provably
-// comes from the setup. The zero value stands for a trial without setup.
+// comes from the setup or from the schema. The zero value stands for a trial that begins with nothing.
 type setupTraces struct {
-	rows map[properties.Row]bool
+	// rowCounts has an entry for each query that may return orders.
+	rowCounts map[string]map[properties.Row]int
 	// messages and messageShapes hold the results of [Reader.identify].
 	messages, messageShapes map[string]bool
 	eventIDs                map[string]bool
@@ -23,46 +25,75 @@ type setupTraces struct {
 	transientConsumers map[string]bool
 }
 
-// IgnoreSetup makes all later readings, and the recorder, leave out what the ledgers hold now. That includes later
-// duplicates of these messages. Call it before any process starts.
-func (r *Reader) IgnoreSetup(ctx context.Context) error {
-	s := setupTraces{
-		rows: map[properties.Row]bool{}, effectCounts: map[properties.Effect]int{}, transientConsumers: map[string]bool{},
+// IgnoreEarlierRows makes all later readings leave out the orders and the effects that exist now. Call it before any process
+// starts. A query may fail here, because the target has yet to create its table. Each later reading reports a bad query.
+func (r *Reader) IgnoreEarlierRows(ctx context.Context, isAfterSetup bool) {
+	if r.State.RememberInitial(ctx); r.OldRows == nil && !isAfterSetup {
+		return
 	}
-	rows, err := r.queryCommittedRows(ctx)
-	if err != nil {
-		return err
+	s := setupTraces{rowCounts: map[string]map[properties.Row]int{}, eventIDs: map[string]bool{}, effectCounts: map[properties.Effect]int{}}
+	for _, sql := range append(r.Operations.committedQueries(), r.CommittedQuery) {
+		rows, _ := r.queryOrders(ctx, sql)
+		s.rowCounts[sql] = map[properties.Row]int{}
+		for _, row := range rows {
+			// A query that is more than a reading of one table may know an order in advance, which its control has to see.
+			if token, _ := r.orders.findOrderToken(row.Order); token == "" || isAfterSetup || r.Commits.OrderTable != "" {
+				s.rowCounts[sql][row]++
+			}
+		}
 	}
-	for _, row := range rows {
-		s.rows[row] = true
-	}
-	if err := r.handlerLog.ignoreEffectsOfSetup(ctx, rows); err != nil {
-		return err
-	}
-	if err := r.readMessagesOfSetup(ctx, &s); err != nil {
-		return err
-	}
-	if err := r.readAppliedEffects(ctx); err != nil {
-		return err
-	}
-	for _, e := range r.LastSnapshot.AppliedEffects {
+	r.handlerLog.ignoreEffectsOfSetup(ctx, slices.Collect(maps.Keys(s.rowCounts[r.CommittedQuery])))
+	effects, _ := r.queryEffects(ctx)
+	for _, e := range effects {
 		s.eventIDs[e.EventID] = true
 		s.effectCounts[properties.Effect{EventID: e.EventID, Consumer: e.Consumer}] += e.Count
+	}
+	r.setup, r.Recorder.IsFromSetup = s, r.isFromSetup
+	for _, d := range r.further {
+		d.setup.eventIDs, r.Recorder.At(d.destination).IsFromSetup = map[string]bool{}, d.isFromSetup
+	}
+}
+
+func (o *Operations) committedQueries() (queries []string) {
+	if o == nil {
+		return nil
+	}
+	for _, operation := range o.manifest.Operations {
+		if operation.Committed != "" {
+			queries = append(queries, operation.Committed)
+		}
+	}
+	return queries
+}
+
+// IgnoreEarlierMessages makes all later readings, and the recorder, leave out the messages that exist now, and their later
+// duplicates. Call it after [Reader.IgnoreEarlierRows].
+func (r *Reader) IgnoreEarlierMessages(ctx context.Context) error {
+	for _, d := range append([]*Reader{r}, r.further...) {
+		if err := d.readMessagesOfSetup(ctx); err != nil {
+			return err
+		}
 	}
 	consumers, err := r.Stream.Consumers(ctx)
 	if err != nil {
 		return fmt.Errorf("list the consumers of the setup: %w", err)
 	}
+	r.setup.transientConsumers = map[string]bool{}
 	for _, c := range consumers {
-		s.transientConsumers[c.Name] = !c.Durable
+		r.setup.transientConsumers[c.Name] = !c.Durable
 	}
-	r.State.RememberInitial(ctx)
-	r.setup, r.LastSnapshot, r.Recorder.IsFromSetup = s, Snapshot{}, r.isFromSetup
-	return r.ignoreSetupAtFurtherDestinations(ctx)
+	return nil
 }
 
-func (r *Reader) readMessagesOfSetup(ctx context.Context, s *setupTraces) error {
-	s.messages, s.messageShapes, s.eventIDs = map[string]bool{}, map[string]bool{}, map[string]bool{}
+func (r *Reader) ignoreEffectsOf(m manifest.Message) {
+	for _, e := range r.EventReader.Events(m) {
+		r.setup.eventIDs[e.ID] = true
+	}
+}
+
+func (r *Reader) readMessagesOfSetup(ctx context.Context) error {
+	s := &r.setup
+	s.messages, s.messageShapes = map[string]bool{}, map[string]bool{}
 	log, err := r.Stream.Log(ctx, 0)
 	if err != nil {
 		return fmt.Errorf("read the messages of the setup: %w", err)
@@ -70,9 +101,7 @@ func (r *Reader) readMessagesOfSetup(ctx context.Context, s *setupTraces) error 
 	for _, m := range slices.Concat(log.Messages, log.Unroutable) {
 		exact, shape := r.identify(r.decode(m))
 		s.messages[exact], s.messageShapes[shape] = true, true
-		for _, e := range r.EventReader.Events(r.decode(m)) {
-			s.eventIDs[e.ID] = true
-		}
+		r.ignoreEffectsOf(r.decode(m))
 	}
 	return nil
 }
@@ -95,11 +124,32 @@ func (r *Reader) identify(m manifest.Message) (exact, shape string) {
 // isFromSetup reports whether a message is one of the setup's, or a duplicate of one. An equal id does not prove that,
 // because a target with a bug may use the id again for an order's event.
 func (r *Reader) isFromSetup(m manifest.Message) bool {
+	if r.isOfOldOrders(m) {
+		return true
+	}
 	if len(r.setup.messages) == 0 {
 		return false
 	}
 	exact, shape := r.identify(m)
 	return r.setup.messages[exact] || r.setup.messageShapes[shape] && len(r.Recorder.OrdersIn(string(m.Body))) == 0
+}
+
+// isOfOldOrders reports whether a message is only about orders of the dump, as a retry is that comes due during the trial.
+func (r *Reader) isOfOldOrders(m manifest.Message) bool {
+	// Without its delivery, a consumer's commit could be counted for another event.
+	if r.OldRows == nil || r.IsBeforeHistory || len(r.Footprints) > 0 {
+		return false
+	}
+	events := r.EventReader.Events(m)
+	return len(events) > 0 && !slices.ContainsFunc(events, func(e manifest.EventReading) bool {
+		return !r.isNameOfOldOrder(e.Order) || len(r.Recorder.OrdersIn(e.Order+" "+string(m.Body))) > 0
+	})
+}
+
+func (r *Reader) isNameOfOldOrder(name string) bool {
+	_, isUsedAgain := r.orders.rowIDs.Load(name) // the setup may have emptied the table
+	mayBeOfOtherTable := r.Operations != nil && numberPattern.MatchString(name)
+	return !isUsedAgain && !mayBeOfOtherTable && r.OldRows.hasOrderNamed(name)
 }
 
 // hasAbandoned reports whether the consumer c belonged to a process of the setup, and a later process has made its own.
@@ -109,11 +159,16 @@ func (s setupTraces) hasAbandoned(c broker.Consumer, all []broker.Consumer) bool
 	})
 }
 
-func (s setupTraces) withoutRows(rows Rows) Rows {
-	if len(s.rows) == 0 {
+// withoutRows drops each earlier row only once, because an order may give the same row again.
+func (s setupTraces) withoutRows(sql string, rows Rows) Rows {
+	if len(s.rowCounts[sql]) == 0 {
 		return rows
 	}
-	return slices.DeleteFunc(slices.Clone(rows), func(row properties.Row) bool { return s.rows[row] })
+	left := maps.Clone(s.rowCounts[sql])
+	return slices.DeleteFunc(rows, func(row properties.Row) bool {
+		left[row]--
+		return left[row] >= 0
+	})
 }
 
 // withoutEffects drops the effects of the setup's events. If an event in the trial's log has the same id as one of those,

@@ -3,6 +3,7 @@ package ledger
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
 
@@ -27,6 +28,8 @@ type stateComparison struct {
 	StateQueries
 	compare       database.Comparison // nil until both queries are checked
 	initialDigest string
+	// initialUnmatched are the rows that only one of the queries returned before the first order.
+	initialUnmatched []string
 }
 
 // NewStateReader returns a reader that has read nothing yet.
@@ -41,9 +44,22 @@ func NewStateReader(list []StateQueries) (r StateReader) {
 func (r StateReader) RememberInitial(ctx context.Context) {
 	for _, c := range r {
 		if state, _ := c.read(ctx); state != nil { // each later reading reports a bad query
-			c.initialDigest = state.Digest
+			c.initialDigest, c.initialUnmatched = state.Digest, slices.Concat(state.Expected.Unmatched, state.Actual.Unmatched)
 		}
 	}
+}
+
+// checkOldDifference keeps a difference that a dump has brought from being blamed on the target. The state may be nil.
+func (r StateReader) checkOldDifference(state *history.State) error {
+	for _, c := range r {
+		if state != nil && slices.ContainsFunc(c.initialUnmatched, func(row string) bool {
+			return slices.Contains(state.Expected.Unmatched, row) || slices.Contains(state.Actual.Unmatched, row)
+		}) {
+			return withProgram(&target.TargetError{Stage: target.StageApplied, What: "state.expected and state.actual differ in rows from before the first order",
+				Mend: "give both queries a condition that leaves out the rows of the dump"}, c.Program)
+		}
+	}
+	return nil
 }
 
 // Read compares the queries, and joins the results as [history.State.Program] describes. The result is nil if there are none.

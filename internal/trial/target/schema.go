@@ -34,6 +34,11 @@ func (l *Launcher) createSchema(ctx context.Context, session database.Session) e
 	if err := l.applySchemaFiles(ctx, session); err != nil {
 		return err
 	}
+	return l.completeSchema(ctx, session)
+}
+
+// completeSchema does what comes after the schema files.
+func (l *Launcher) completeSchema(ctx context.Context, session database.Session) error {
 	if l.hasSchemaProgram() {
 		if err := l.runSchemaProgram(ctx, session); err != nil {
 			return err

@@ -1,19 +1,33 @@
 package target
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
 // applySchemaFiles applies the target's schema files, and notes the replication slots that they create.
 func (l *Launcher) applySchemaFiles(ctx context.Context, session database.Session) error {
-	err := session.ApplySchemaFiles(ctx, l.Target.SchemaSQL)
+	var files []io.Reader
+	for i := range l.Target.SchemaSQL {
+		file, err := openSchemaFile(l.Target, i)
+		if err != nil {
+			return schemaFileError(l.Target, i, sqlfile.Problem{What: err.Error()})
+		}
+		defer file.Close()
+		files = append(files, file)
+	}
+	err := session.ApplySchemaFiles(ctx, files)
 	if wrong, ok := errors.AsType[*database.SchemaError](err); ok {
 		return schemaFileError(l.Target, wrong.File, wrong.Problem)
 	}
@@ -21,6 +35,25 @@ func (l *Launcher) applySchemaFiles(ctx context.Context, session database.Sessio
 		l.schemaSlots, err = lister.ListLogicalSlots(ctx)
 	}
 	return err
+}
+
+// HasDumpOnDisk reports whether a schema file is large, or an archive.
+func (l *Launcher) HasDumpOnDisk() bool {
+	return slices.ContainsFunc(l.Target.SchemaSQL, sqlfile.IsReference)
+}
+
+func openSchemaFile(t targets.Target, i int) (io.ReadCloser, error) {
+	if !sqlfile.IsReference(t.SchemaSQL[i]) {
+		return io.NopCloser(strings.NewReader(t.SchemaSQL[i])), nil
+	}
+	file, err := os.Open(yamlfile.ResolvePath(t.Dir, sqlfile.ReferredName(t.SchemaSQL[i])))
+	if err != nil {
+		return nil, err
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{yamlfile.NewUTF8Reader(file), file}, nil
 }
 
 // CreateSchemaSlots gives a trial's database the replication slots that the schema files create.
@@ -44,8 +77,7 @@ func schemaFileError(t targets.Target, i int, p sqlfile.Problem) *TargetError {
 		where = names[i]
 	}
 	if p.Position > 0 {
-		line, column := lineAndColumn(t.SchemaSQL[i], p.Position)
-		where += fmt.Sprintf(":%d:%d", line, column)
+		where += lineAndColumn(t, i, p.Position)
 	}
 	if where != "" {
 		where = " (" + strings.TrimPrefix(where, ":") + ")"
@@ -53,17 +85,22 @@ func schemaFileError(t targets.Target, i int, p sqlfile.Problem) *TargetError {
 	return &TargetError{Stage: StageSchema, What: fmt.Sprintf("schema file %d of %d%s cannot be applied: %s", i+1, len(t.SchemaSQL), where, p.What), Mend: p.Fix}
 }
 
-// lineAndColumn returns the position of the n-th character of the text. The parameter n, the line and the column
-// all count from 1.
-func lineAndColumn(text string, n int) (line, column int) {
-	line, column = 1, 1
-	for _, r := range text {
-		if n--; n == 0 {
+// lineAndColumn returns ":LINE:COLUMN" for the n-th character of schema file i, or "". All three numbers count from 1.
+func lineAndColumn(t targets.Target, i, n int) string {
+	file, err := openSchemaFile(t, i)
+	if err != nil {
+		return ""
+	}
+	defer file.Close()
+	text, line, column := bufio.NewReader(file), 1, 1
+	for range n - 1 {
+		r, _, err := text.ReadRune()
+		if err != nil {
 			break
 		}
 		if column++; r == '\n' {
 			line, column = line+1, 1
 		}
 	}
-	return line, column
+	return fmt.Sprintf(":%d:%d", line, column)
 }

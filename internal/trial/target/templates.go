@@ -6,12 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // createTemplates creates the template of the main database, and one for each consumer that has a database of its own.
 func (l *Launcher) createTemplates(ctx context.Context) error {
-	if err := l.Stack.Database.SetTemplate(ctx, l.createSharedSchema); err != nil {
+	if err := l.createMainTemplate(ctx); err != nil {
 		return err
 	}
 	for _, c := range manifest.ConsumersOf(l.Target.Manifest) {
@@ -31,4 +32,14 @@ func (l *Launcher) createTemplates(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// createMainTemplate loads a large dump only once on a server, however often init changes the rest of the manifest.
+func (l *Launcher) createMainTemplate(ctx context.Context) (err error) {
+	keeper, canKeep := l.Stack.Database.(database.BaseKeeper)
+	if !canKeep || !l.HasDumpOnDisk() {
+		return l.Stack.Database.SetTemplate(ctx, l.createSharedSchema)
+	}
+	l.schemaSlots, err = keeper.SetTemplateOnBase(ctx, strings.Join(l.Target.SchemaSQL, "\x00"), l.applySchemaFiles, l.completeSchema)
+	return err
 }

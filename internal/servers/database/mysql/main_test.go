@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 	"strings"
@@ -51,7 +52,7 @@ func startServer(t *testing.T, o database.Options) *Server {
 func newDatabase(t *testing.T, s *Server, schema string) *Database {
 	t.Helper()
 	must(t, s.SetTemplate(t.Context(), func(ctx context.Context, session database.Session) error {
-		return session.ApplySchemaFiles(ctx, []string{schema})
+		return session.ApplySchemaFiles(ctx, []io.Reader{strings.NewReader(schema)})
 	}))
 	db, err := s.NewDatabase(t.Context())
 	must(t, err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"runtime"
 	"slices"
@@ -76,7 +77,7 @@ func testSchemaErrors(t *testing.T, s *Server) {
 		"CREATE TABLE a (id int); BEGIN; INSERT INTO a VALUES (1);": "0 it leaves a transaction open, whose changes would be lost",
 	} {
 		err := s.SetTemplate(t.Context(), func(ctx context.Context, session database.Session) error {
-			return session.ApplySchemaFiles(ctx, []string{"", file})
+			return session.ApplySchemaFiles(ctx, []io.Reader{strings.NewReader(""), strings.NewReader(file)})
 		})
 		if wrong, ok := errors.AsType[*database.SchemaError](err); !ok || wrong.File != 1 || fmt.Sprint(wrong.Position, " ", wrong.What) != want {
 			t.Errorf("%s: got %#v, want %s", file, err, want)

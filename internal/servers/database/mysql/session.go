@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"io"
 	"regexp"
 	"strconv"
 	"strings"
@@ -16,10 +17,9 @@ import (
 
 // session is a [database.Session], and the core of a [database.Client]. It is one connection that is never replaced.
 type session struct {
-	name      string
-	isManaged bool
-	pool      *sql.DB
-	conn      *sql.Conn
+	name string
+	pool *sql.DB
+	conn *sql.Conn
 }
 
 func openSession(ctx context.Context, c connector, name string) (*session, error) {
@@ -37,7 +37,6 @@ func (d *Database) OpenSession(ctx context.Context) (database.Session, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to the database %s: %w", d.name, err)
 	}
-	s.isManaged = d.server.IsManaged()
 	return s, nil
 }
 
@@ -101,17 +100,16 @@ func (s *session) firstRowOfLastResult(ctx context.Context, statements string) (
 	return row, r.Err()
 }
 
-func (s *session) ApplySchemaFiles(ctx context.Context, files []string) error {
+func (s *session) ApplySchemaFiles(ctx context.Context, files []io.Reader) error {
 	lastCleanStart, isOpen := 0, false // the last file that began outside a transaction
 	for i, file := range files {
 		if !isOpen {
 			lastCleanStart = i
 		}
-		statements, problem := sqlfile.ReadMySQL(file, sqlfile.Server{IsManaged: s.isManaged})
-		if problem != nil {
-			return &database.SchemaError{File: i, Problem: *problem}
-		}
-		for _, statement := range statements {
+		for statement, problem := range sqlfile.StreamMySQL(file) {
+			if problem != nil {
+				return &database.SchemaError{File: i, Problem: *problem}
+			}
 			if err := s.Exec(ctx, statement.SQL); err != nil {
 				return &database.SchemaError{File: i, Problem: problemOfRejectedSQL(err, statement)}
 			}

@@ -113,11 +113,13 @@ func (d *Database) moveTables(ctx context.Context, shift database.TimeShift, loc
 		return nil, err
 	}
 	var moves []tableMove
+	// No row of a dump holds an event of the trial back, and moving them all would take seconds.
+	inLargeTable := map[bool]string{true: d.server.notFromBaseSQL(), false: "true"}[locks == nil]
 	for _, table := range tables {
 		if shift.Skip != nil && shift.Skip(table.Name) {
 			continue
 		}
-		move, err := moveTable(ctx, tx, table, newTimeStatements(table, clocks, shift))
+		move, err := moveTable(ctx, tx, table, newTimeStatements(table, clocks, shift, inLargeTable))
 		if err != nil {
 			return nil, err
 		}

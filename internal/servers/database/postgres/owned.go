@@ -13,7 +13,7 @@ import (
 // AddTemplate creates the template of a database that belongs to the owner alone. From now on [Server.NewDatabase] also
 // copies that template, until the next call of [Server.SetTemplate].
 func (p *Server) AddTemplate(ctx context.Context, owner string, apply database.CreateSchema) error {
-	t, err := p.newTemplate(ctx, apply)
+	t, err := p.newTemplate(ctx, emptyDatabase, apply)
 	if err == nil {
 		p.template.Load().setOwned(owner, t)
 	}

@@ -59,6 +59,7 @@ type Server struct {
 
 	scratchDatabase scratchDatabase
 	template        atomic.Pointer[template]
+	base            atomic.Pointer[base]
 }
 
 // Start starts a server or connects to an external one. Cancelling the context after Start has returned does not
@@ -241,6 +242,9 @@ func (p *Server) LogPath() string { return p.logFile }
 func (p *Server) Close() error {
 	if t := p.template.Swap(nil); t != nil {
 		t.close(!p.IsManaged())
+	}
+	if b := p.base.Swap(nil); b != nil && !p.IsManaged() {
+		p.dropper.scheduleDrop(b.Database)
 	}
 	p.closeScratchDatabase(!p.IsManaged())
 	err := p.dropper.close(!p.IsManaged())

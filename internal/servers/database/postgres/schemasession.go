@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -20,6 +19,10 @@ const (
 	codeTooManyLocks         = "53200"
 	codeDuplicateObject      = "42710"
 	codeUndefinedSchema      = "3F000"
+	codeDuplicateSchema      = "42P06"
+	codeUndefinedTable       = "42P01"
+	codeUndefinedObject      = "42704"
+	codeUndefinedFunction    = "42883"
 )
 
 // schemaSession sends the statements of schema files one at a time. A file for psql expects each statement to commit
@@ -38,6 +41,12 @@ func (s *schemaSession) run(ctx context.Context, statement sqlfile.Statement) er
 	case statement.Kind == sqlfile.CreateRole && s.isServerManaged:
 		// An earlier template on this server, or an isolated login, may have left the role behind.
 		_, err := s.try(ctx, statement, codeDuplicateObject)
+		return err
+	case statement.Kind == sqlfile.Dispensable:
+		_, err := s.try(ctx, statement, codeDuplicateSchema, codeUndefinedSchema, codeUndefinedTable, codeUndefinedObject, codeUndefinedFunction)
+		return err
+	case statement.Kind == sqlfile.CopyFromStdin && !isInFilesTransaction: // its rows can be read only once
+		_, err := s.try(ctx, statement)
 		return err
 	case statement.Kind != sqlfile.TransactionControl && !isInFilesTransaction:
 		isUndone, err := s.try(ctx, statement, codeRefusedInTransaction, codeCommitInProcedure, codeUncommittedEnumValue, codePendingTriggerEvents, codeTooManyLocks)
@@ -86,7 +95,7 @@ func (s *schemaSession) send(ctx context.Context, statement sqlfile.Statement) e
 	if statement.Kind != sqlfile.CopyFromStdin {
 		return s.exec(ctx, statement.SQL)
 	}
-	_, err := s.conn.CopyFrom(ctx, strings.NewReader(statement.Rows), statement.SQL)
+	_, err := s.conn.CopyFrom(ctx, statement.AllRows(), statement.SQL)
 	return err
 }
 

@@ -1,10 +1,12 @@
 package postgres
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -58,14 +60,14 @@ func (s *writeSession) Run(ctx context.Context, sql string) (map[string]string, 
 	return row, nil
 }
 
-func (s *writeSession) ApplySchemaFiles(ctx context.Context, files []string) error {
+func (s *writeSession) ApplySchemaFiles(ctx context.Context, files []io.Reader) error {
 	sender := &schemaSession{conn: s.conn.PgConn(), isServerManaged: s.server.IsManaged()}
 	lastCleanStart := 0 // the last file that began outside a transaction
 	for i, file := range files {
 		if !sender.isInTransaction() {
 			lastCleanStart = i
 		}
-		if err := applySchemaFile(ctx, s.conn, sender, i, file); err != nil {
+		if err := s.applyFileOrArchive(ctx, sender, i, bufio.NewReader(file)); err != nil {
 			return err
 		}
 	}
@@ -75,16 +77,28 @@ func (s *writeSession) ApplySchemaFiles(ctx context.Context, files []string) err
 	return nil
 }
 
-func applySchemaFile(ctx context.Context, conn *pgx.Conn, sender *schemaSession, i int, file string) error {
+func (s *writeSession) applyFileOrArchive(ctx context.Context, sender *schemaSession, i int, file *bufio.Reader) error {
+	if start, _ := file.Peek(len(sqlfile.ArchiveMagic)); string(start) != sqlfile.ArchiveMagic { // a file may be shorter
+		return applySchemaFile(ctx, s.conn, sender, i, file)
+	}
+	sql, stop := s.server.readArchive(ctx, file)
+	defer stop()
+	err := applySchemaFile(ctx, s.conn, sender, i, sql)
+	if wrong, ok := errors.AsType[*database.SchemaError](err); ok {
+		wrong.Position = 0 // an archive has no lines
+	}
+	return err
+}
+
+func applySchemaFile(ctx context.Context, conn *pgx.Conn, sender *schemaSession, i int, file io.Reader) error {
 	roles, err := listRoles(ctx, conn)
 	if err != nil {
 		return err
 	}
-	statements, problem := sqlfile.Read(file, sqlfile.Server{Roles: roles, IsManaged: sender.isServerManaged})
-	if problem != nil {
-		return &database.SchemaError{File: i, Problem: *problem}
-	}
-	for _, statement := range statements {
+	for statement, problem := range sqlfile.Stream(file, sqlfile.Server{Roles: roles, IsManaged: sender.isServerManaged}) {
+		if problem != nil {
+			return &database.SchemaError{File: i, Problem: *problem}
+		}
 		if err := sender.run(ctx, statement); err != nil {
 			problem := problemOfRejectedSQL(err, statement.Offset)
 			problem.Position = cmp.Or(problem.Position, statement.Offset+1)
@@ -116,6 +130,8 @@ func problemOfRejectedSQL(err error, offset int) sqlfile.Problem {
 	}
 	if strings.HasPrefix(pgErr.Message, `role "`) {
 		p.Fix = "remove the role from the file: the target logs in as a user of outboxtest, which owns the whole database"
+	} else if strings.HasPrefix(pgErr.Message, `extension "`) {
+		p.Fix = "install the extension, or let outboxtest start PostgreSQL from an image that has it"
 	} else if pgErr.Code == codeUndefinedSchema {
 		p.Fix = "put CREATE SCHEMA for it into a file, and list that file first"
 	}

@@ -37,7 +37,14 @@ type copyResult struct {
 // SetTemplate creates the database that [Server.NewDatabase] copies, and replaces any earlier template. The
 // function apply creates the schema in the empty database, and must not keep the connection.
 func (p *Server) SetTemplate(ctx context.Context, apply database.CreateSchema) error {
-	t, err := p.newTemplate(ctx, apply)
+	return p.setTemplateFrom(ctx, emptyDatabase, apply)
+}
+
+// emptyDatabase is what CREATE DATABASE copies by default.
+const emptyDatabase = "template1"
+
+func (p *Server) setTemplateFrom(ctx context.Context, source string, apply database.CreateSchema) error {
+	t, err := p.newTemplate(ctx, source, apply)
 	if err != nil {
 		return err
 	}
@@ -47,11 +54,11 @@ func (p *Server) SetTemplate(ctx context.Context, apply database.CreateSchema) e
 	return nil
 }
 
-func (p *Server) newTemplate(ctx context.Context, apply database.CreateSchema) (*template, error) {
+func (p *Server) newTemplate(ctx context.Context, source string, apply database.CreateSchema) (*template, error) {
 	db, err := p.reserveDatabaseName()
 	t := &template{Database: db}
 	if err == nil {
-		err = t.create(ctx, apply)
+		err = t.create(ctx, source, apply)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("make the template database %s: %w", t.name, err)
@@ -67,9 +74,9 @@ func (t *template) startCopying() {
 	t.copyGoroutine.Go(func() { t.keepCopiesReady(copying) })
 }
 
-func (t *template) create(ctx context.Context, apply database.CreateSchema) error {
+func (t *template) create(ctx context.Context, source string, apply database.CreateSchema) error {
 	p := t.server
-	if err := p.createConn.exec(ctx, "CREATE DATABASE "+t.quotedName()+p.copyStrategy()); err != nil {
+	if err := p.createConn.exec(ctx, "CREATE DATABASE "+t.quotedName()+" TEMPLATE "+source+p.copyStrategy()); err != nil {
 		return err
 	}
 	conn, err := pgx.ConnectConfig(ctx, p.connConfigForDatabase(t.name))

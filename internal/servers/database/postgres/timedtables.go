@@ -35,6 +35,8 @@ type timedTable struct {
 	HasReaction bool
 	// ReadingSlot is a replication slot of the target that would receive an update, or empty.
 	ReadingSlot string
+	// EstimatedRows is known once the table has been analyzed.
+	EstimatedRows int64
 }
 
 func (t timedTable) movableColumns() []timedColumn {
@@ -65,7 +67,7 @@ const timedTablesSQL = `WITH RECURSIVE kinds (type, kind) AS (
 			WHERE oid = ANY ('{timestamptz,timestamp,int4,int8,numeric,float4,float8}'::regtype[])
 		UNION ALL SELECT oid, kind FROM pg_type JOIN kinds ON typbasetype = type
 	), tables AS (
-		SELECT c.oid, nspname, relname, relpersistence, c.oid || ARRAY(SELECT relid::oid FROM pg_partition_ancestors(c.oid)) AS lineage
+		SELECT c.oid, nspname, relname, relpersistence, reltuples, c.oid || ARRAY(SELECT relid::oid FROM pg_partition_ancestors(c.oid)) AS lineage
 		FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 		WHERE relkind = 'r' AND nspname !~ '^pg_' AND nspname NOT IN ('information_schema', 'outboxtest_gate')
 	), columns AS (
@@ -90,7 +92,8 @@ const timedTablesSQL = `WITH RECURSIVE kinds (type, kind) AS (
 			OR EXISTS (SELECT FROM pg_rewrite JOIN firing ON mode = ev_enabled WHERE ev_class = t.oid AND ev_type = '2'),
 		(SELECT coalesce(min(slot_name::text), '') FROM pg_replication_slots
 			WHERE database = current_database() AND slot_name <> $1 AND relpersistence = 'p'
-			AND (plugin <> 'pgoutput' OR lineage && ARRAY(SELECT oid FROM published)))
+			AND (plugin <> 'pgoutput' OR lineage && ARRAY(SELECT oid FROM published))),
+		reltuples::bigint
 	FROM tables t JOIN (
 		SELECT attrelid, json_agg(json_build_object('Name', attname, 'Kind', kind, 'IsFixed', is_fixed) ORDER BY attnum) AS list
 		FROM columns WHERE kind <> 'epoch' OR NOT (is_fixed OR is_key) GROUP BY attrelid HAVING NOT bool_and(is_fixed)

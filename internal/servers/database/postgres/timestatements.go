@@ -64,7 +64,8 @@ func queryTimedRows(ctx context.Context, tx pgx.Tx, sql string) (timedRows, erro
 	return pgx.CollectOneRow(rows, pgx.RowToStructByPos[timedRows])
 }
 
-func newTimeStatements(table timedTable, c clocks, shift database.TimeShift) timeStatements {
+// newTimeStatements takes a further condition for the rows of a large table.
+func newTimeStatements(table timedTable, c clocks, shift database.TimeShift, inLargeTable string) timeStatements {
 	var aheads, names, hasTime, nearest, assignments []string
 	for i, column := range table.movableColumns() {
 		name := fmt.Sprintf("ahead%d", i)
@@ -84,6 +85,9 @@ func newTimeStatements(table timedTable, c clocks, shift database.TimeShift) tim
 	condition := fmt.Sprintf("coalesce(%s) IS NOT NULL", strings.Join(times, ", "))
 	if !shift.LiveSince.IsZero() && (shift.HoldsEvents == nil || !shift.HoldsEvents(table.Name)) {
 		condition += fmt.Sprintf(" AND (%s) IS NOT TRUE", strings.Join(live, " OR "))
+	}
+	if table.EstimatedRows > database.ManyRows {
+		condition = inLargeTable + " AND " + condition
 	}
 	target := "ONLY " + pgx.Identifier{table.Schema, table.Name}.Sanitize() + " AS t"
 	describe := func(addresses, locking string) string {
