@@ -52,6 +52,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	if f.Failure.Step == diagnosis.Build {
 		return in.adaptToFailedBuild(f), nil
 	}
+	if why := in.takeSeenPort(f); why != "" {
+		return why, nil
+	}
 	if why, isCause := in.tryNextConsumerSchema(f); isCause {
 		return why, nil
 	}
@@ -68,9 +71,6 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 		return why, nil
 	}
 	step := f.Failure.Step
-	if why := in.takeSeenPort(f); why != "" {
-		return why, nil
-	}
 	// A process that connects only when it has work fails later than at its start.
 	mayLackVariables := slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase ||
 		step == diagnosis.Event && (!f.IsUnpolled || !m.Relay.InApp)

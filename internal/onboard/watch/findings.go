@@ -57,6 +57,8 @@ type Findings struct {
 	MergedDatabases []target.MergedDatabase
 	// FailedProgram is the key of the program that the Failure is about. It may be empty.
 	FailedProgram string
+	// otherPort is where that program has listened in place of its own port, or 0.
+	otherPort int
 	// Failure is why the watching ended early, or nil. WasStopped means that [Options.ShouldStop] ended it.
 	Failure    *diagnosis.Failure
 	WasStopped bool

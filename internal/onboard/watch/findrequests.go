@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/openapi"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/survey"
@@ -129,18 +128,6 @@ func (in *Init) tryOtherRequests(ctx context.Context) (why string, _ error) {
 	}
 	in.Plan = survey.Plan{}
 	return "You have given a request.", nil
-}
-
-// takeSeenPort makes the app's port one on which it has listened, and returns why.
-func (in *Init) takeSeenPort(f *Findings) (why string) {
-	m := &in.Draft.Manifest
-	port := cmp.Or(m.App.Port, usualPort)
-	if f.Failure.Step != diagnosis.App || len(f.ListeningPorts) == 0 || slices.Contains(f.ListeningPorts, port) {
-		return ""
-	}
-	m.App.Port = slices.Min(f.ListeningPorts) // those for metrics and for gRPC are usually higher
-	in.Draft.Note("app.port", "The service listened on this port.")
-	return fmt.Sprintf("The service listens on port %d.", m.App.Port)
 }
 
 // LearnedFlags returns the flags with which another attempt begins where this one has ended.

@@ -180,6 +180,7 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 	w.found.Attempts, w.found.ListeningPorts = live.Instances.Attempts(), live.Instances.Get(faults.App.Instance(0)).ListeningPorts()
 	w.found.MergedDatabases = w.mergedDatabases()
 	w.noteFailedPublisher(err)
+	w.noteOtherPort(err)
 	w.noteMissingOwnTables(ctx)
 	if tables, readErr := w.readTables(ctx); readErr == nil {
 		w.traffic.withLock(func() {
@@ -288,34 +289,3 @@ func (w *watcher) startRoles(ctx context.Context) error {
 	defer w.live.BeginSchedule()
 	return w.live.DB.SeparateSequences(ctx)
 }
-
-// startApp gives up on an app that listens only on other ports. A port for metrics or for a debugger may open long before the
-// right one, so a port that the user has named gets its whole time.
-func (w *watcher) startApp(ctx context.Context) error {
-	const looksAtOtherPort = 3
-	ctx, giveUp := context.WithCancel(ctx)
-	defer giveUp()
-	started, app := make(chan error), w.live.Instances.Get(faults.App.Instance(0))
-	go func() { started <- w.live.Start(ctx, faults.App) }()
-	for port, looks := cmp.Or(w.Target.App.Port, usualPort), 0; ; {
-		select {
-		case err := <-started:
-			return err
-		case <-time.After(quietTime):
-		}
-		ports := app.ListeningPorts()
-		if len(ports) == 0 || len(w.Target.App.Place) == 0 || slices.Contains(ports, port) {
-			continue
-		}
-		if looks++; looks == 1 && !w.IsPortGuessed {
-			w.OnProgress(fmt.Sprintf("the service listens on port %d, but not yet on %d; if that stays so, init takes %[1]d", ports[0], port))
-		} else if looks == looksAtOtherPort && w.IsPortGuessed {
-			giveUp()
-			<-started
-			return app.NewError(target.StageReady, fmt.Sprintf("listens on port %d, and not on %d", ports[0], port), "")
-		}
-	}
-}
-
-// usualPort is the default of app.port.
-const usualPort = 8080
