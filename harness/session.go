@@ -10,6 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/targets"
@@ -68,7 +70,8 @@ func (s *Session) Run(ctx context.Context, target targets.Target, o Options) (Re
 		return Result{}, err
 	}
 	r.Options.Incidents = incidents
-	return r.ExecuteWithPlaces(ctx)
+	result, err := r.ExecuteWithPlaces(ctx)
+	return secret.Masked(r.Options.Secrets, result), r.Options.Secrets.MaskError(err)
 }
 
 // Replay executes a scenario the given number of times, spread over all jobs of the session. It first executes the
@@ -85,7 +88,8 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 	if err != nil {
 		return Replayed{}, err
 	}
-	return r.Replay(ctx, sc, times)
+	replayed, err := r.Replay(ctx, sc, times)
+	return secret.Masked(r.Options.Secrets, replayed), r.Options.Secrets.MaskError(err)
 }
 
 // newRun checks the options, the target and the scenario. It then builds the target and creates the jobs that will
@@ -114,8 +118,9 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 		return nil, err
 	}
 	options := o.sweepOptions()
+	options.Secrets = manifest.SecretsOf(target)
 	if target, options.LearnedKeys, err = watch.Complete(ctx, s.servers(), target); err != nil {
-		return nil, err
+		return nil, options.Secrets.MaskError(err)
 	}
 	return s.servers().NewRun(ctx, target, options, time.Now())
 }
@@ -135,7 +140,14 @@ func (s *Session) Examine(ctx context.Context, target targets.Target, o Options,
 	if target, err = s.servers().OnChosenServers(target); err != nil {
 		return Examination{}, err
 	}
-	return doctor.Examine(ctx, s.servers(), target, o.sweepOptions(), doctor.Jobs{Count: o.Jobs, CanAdd: o.mayAddJobs}, onStep)
+	options := o.sweepOptions()
+	options.Secrets = manifest.SecretsOf(target)
+	found, err := doctor.Examine(ctx, s.servers(), target, options, doctor.Jobs{Count: o.Jobs, CanAdd: o.mayAddJobs}, func(step Step) {
+		if onStep != nil {
+			onStep(secret.Masked(options.Secrets, step))
+		}
+	})
+	return secret.Masked(options.Secrets, found), options.Secrets.MaskError(err)
 }
 
 // SideBySide calls the function do n times in parallel, for example to test n targets. Each call gets a part of

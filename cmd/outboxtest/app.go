@@ -19,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/progress"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -27,6 +28,8 @@ import (
 type cliApp struct {
 	stdin          *os.File
 	stdout, stderr output.Stream
+	// secrets are masked in both streams. Each manifest that is loaded adds its own.
+	secrets secret.Set
 	// isInteractive is true if a person at a terminal can answer questions.
 	isInteractive bool
 	progressMeter *progress.Meter
@@ -36,15 +39,16 @@ type cliApp struct {
 }
 
 func newApp(stdin, stdout, stderr *os.File) *cliApp {
-	a := &cliApp{stdin: stdin, stdout: newOutputStream(stdout), stderr: newOutputStream(stderr), isInteractive: isTerminal(stdin) && isTerminal(stderr), commandVerdict: properties.Pass}
+	a := &cliApp{stdin: stdin, isInteractive: isTerminal(stdin) && isTerminal(stderr), commandVerdict: properties.Pass}
+	a.stdout, a.stderr = a.newOutputStream(stdout), a.newOutputStream(stderr)
 	a.progressMeter = progress.NewMeter(a.stderr, supportsANSIEscapes(stderr))
 	return a
 }
 
 // newOutputStream returns a stream for f. The stream is coloured if f is a terminal and NO_COLOR is not set (see
 // no-color.org).
-func newOutputStream(f *os.File) output.Stream {
-	return output.Stream{Writer: github.Wrap(f), UseColor: supportsANSIEscapes(f) && os.Getenv("NO_COLOR") == ""}
+func (a *cliApp) newOutputStream(f *os.File) output.Stream {
+	return output.Stream{Writer: github.Wrap(a.secrets.Writer(f)), UseColor: supportsANSIEscapes(f) && os.Getenv("NO_COLOR") == ""}
 }
 
 func isTerminal(f *os.File) bool { return isatty.IsTerminal(f.Fd()) || isatty.IsCygwinTerminal(f.Fd()) }
@@ -66,7 +70,7 @@ func (a *cliApp) executeCommandLine(args []string) int {
 		err = usageError(root, err)
 	}
 	status := exit.ForError(ctx, err)
-	a.printError(status, err)
+	a.printError(status, a.secrets.MaskError(err))
 	//nolint:errorlint // a WriteError that is joined with another error must not match
 	if _, onlyWriteFailed := err.(*output.WriteError); onlyWriteFailed && a.commandVerdict == properties.Fail && status != exit.StatusInterrupted {
 		return exit.StatusViolated // exit with the status for a violation, even if writing the output failed, for example on a full disk

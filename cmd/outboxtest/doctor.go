@@ -93,7 +93,7 @@ func (c *doctorCommand) examineTarget(cmd *cobra.Command, targetName string) (fo
 		targetName = builtin.All()[0].Name // the first built-in target is a correct outbox, so it is known to pass
 		notes.printLabeledLine("target", "%s, built in: name your own target to check that instead", targetName)
 	}
-	target, err := findTarget(targetName)
+	target, err := c.app.findTarget(targetName)
 	if problems, ok := errors.AsType[targets.Problems](err); ok {
 		step := invalidManifestStep(problems)
 		notes.printStep(step)

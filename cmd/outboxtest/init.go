@@ -127,6 +127,7 @@ func (c *initCommand) run(cmd *cobra.Command, args []string) (verdict properties
 		return "", exit.BadInput("%v", err)
 	}
 	c.service.Ask, c.service.Tell = c.ask, func(label, text string) { c.linePrinter.printLabeledLine(label, "%s", text) }
+	c.maskSecretsFromNowOn()
 	if c.offersTLS {
 		c.service.OfferTLS("You have given --tls.")
 	}
@@ -286,7 +287,7 @@ func (c *initCommand) writeManifest(path string) (targets.Target, error) {
 	for _, name := range slices.Sorted(maps.Keys(notStarted)) {
 		c.linePrinter.printLabeledLine("not started", "%s (%s)", name, notStarted[name])
 	}
-	if err := c.saveManifest(path, c.service.Draft.Render(c.manifestFileName)); err != nil {
+	if err := c.saveDraft(path); err != nil {
 		return targets.Target{}, err
 	}
 	if c.awaitsAcceptance {
@@ -303,7 +304,7 @@ func (c *initCommand) writeManifest(path string) (targets.Target, error) {
 	if len(lines) > 0 {
 		return targets.Target{}, exit.BadInput("%s is not complete; fill in what it marks as NOT SEEN, or run init again with --force:\n%s", path, strings.Join(lines, "\n"))
 	}
-	target, err := loadManifest(path)
+	target, err := c.app.loadManifest(path)
 	if errors.As(err, new(targets.Problems)) {
 		err = addFlagNamesToManifestErrors(err)
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -93,20 +92,17 @@ func wordsOf(cmd *cobra.Command) []string {
 	return words
 }
 
-// secretPattern matches a password or a token, and has what stands before it as its group. A variable or a template is none.
-var secretPattern = regexp.MustCompile(`(?i)((?:pass\w*|pwd|secret\w*|token|api[-_]?key|cookie)\\?["']?\s*[:=]\s*\\?["']?|\b(?:bearer|basic) |(?:-u|--user) ['"]?[^\s:]+:)[^\s"'\\&${][^\s"'\\&]*|(\w:)[^\s:/@{"']+(@)`)
-
 // nextAttempt returns this command with further flags. It hides the user's secrets, because the output may end up in a log.
 func (c *initCommand) nextAttempt(more ...string) string {
 	words := []string{"init", "--force"}
 	for _, word := range c.givenWords {
-		words = append(words, secretPattern.ReplaceAllString(word, "${1}${2}SECRET$3"))
+		words = append(words, withoutSecrets(word))
 	}
 	if words = append(words, more...); len(c.recordOptions.Command) > 0 {
 		words = append(words, "--")
 	}
 	for _, word := range c.recordOptions.Command {
-		words = append(words, secretPattern.ReplaceAllString(word, "${1}${2}SECRET$3"))
+		words = append(words, withoutSecrets(word))
 	}
 	return report.ShellCommand(words...)
 }

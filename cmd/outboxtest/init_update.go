@@ -21,7 +21,7 @@ func (c *initCommand) update(cmd *cobra.Command, path string) error {
 	if part, isGiven := findInitPart(func(p initPart) bool { return cmd.Flags().Changed(string(p.Part)) }); isGiven {
 		return exit.BadInput("--update takes the service from %s: leave out --%s", path, part.Part)
 	}
-	target, err := loadManifest(path)
+	target, err := c.app.loadManifest(path)
 	if err != nil {
 		return err
 	}

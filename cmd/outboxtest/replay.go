@@ -217,7 +217,7 @@ func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harnes
 		if c.targetOverride == "" {
 			return target, sc, exit.BadInput("a fault on one line names no target: add --target NAME")
 		}
-		if target, err = findTarget(c.targetOverride); err != nil {
+		if target, err = c.app.findTarget(c.targetOverride); err != nil {
 			return target, sc, err
 		}
 		sc, err = harness.OneLine(target, source, c.runFlagValue, o)
@@ -239,7 +239,7 @@ func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harnes
 	if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) && c.targetOverride == "" && looksLikePath(name) {
 		return target, sc, exit.BadInput("%s names the manifest %s, which does not exist; if the scenario was moved, give --target MANIFEST or correct its key target", source, name)
 	}
-	target, err = findTarget(name)
+	target, err = c.app.findTarget(name)
 	return target, sc, err
 }
 

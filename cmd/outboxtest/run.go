@@ -103,7 +103,7 @@ func (c *runCommand) run(cmd *cobra.Command, args []string) (properties.Verdict,
 	if err != nil {
 		return "", err
 	}
-	target, err := findTarget(args[0])
+	target, err := c.app.findTarget(args[0])
 	if err != nil {
 		return "", err
 	}

@@ -9,13 +9,14 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/internal/builtin"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/incident"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
 // findTarget returns the built-in target with this name, or else loads the manifest at this path.
-func findTarget(name string) (targets.Target, error) {
+func (a *cliApp) findTarget(name string) (targets.Target, error) {
 	if b, ok := builtin.Find(name); ok {
 		return b.Target, nil
 	}
@@ -24,7 +25,7 @@ func findTarget(name string) (targets.Target, error) {
 	case err == nil && info.IsDir():
 		return targets.Target{}, exit.BadInput("%s is a folder: name the manifest in it, such as %s/outbox.yaml", name, strings.TrimRight(name, "/"))
 	case err == nil:
-		return loadManifest(name)
+		return a.loadManifest(name)
 	case looksLikePath(name):
 		return targets.Target{}, exit.BadInput("there is no manifest %s; docs/reference/manifest.md explains how to write one", name)
 	}
@@ -42,7 +43,7 @@ func errIfIncidentFile(path string) error {
 	return nil
 }
 
-func loadManifest(path string) (targets.Target, error) {
+func (a *cliApp) loadManifest(path string) (targets.Target, error) {
 	t, err := targets.Load(path)
 	if errors.As(err, new(targets.Problems)) {
 		if err := errIfIncidentFile(path); err != nil {
@@ -53,6 +54,7 @@ func loadManifest(path string) (targets.Target, error) {
 	if err != nil {
 		return t, exit.BadInput("%v", err)
 	}
+	manifest.CollectSecrets(&a.secrets, t)
 	// In a scenario file, only a dot or a slash distinguishes a path from the name of a built-in target.
 	if !looksLikePath(t.Ref) {
 		t.Ref = "./" + t.Ref

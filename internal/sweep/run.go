@@ -22,6 +22,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/sweep/incident"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -48,6 +49,8 @@ type Options struct {
 	Log                                                   *slog.Logger
 	// Incidents take the place of the sweep, if there are any.
 	Incidents []incident.Incident
+	// Secrets are masked in the saved files, and stay out of the digest of the plan. The field may be nil.
+	Secrets *secret.Set
 }
 
 // faultKinds returns the kinds of fault that the sweep injects.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
@@ -210,7 +211,7 @@ func planDigest(t targets.Target, o Options) (string, error) {
 		Depth     int
 		Quick     bool                `json:",omitempty"` // a whole sweep keeps the digest that older releases gave it
 		Incidents []incident.Incident `json:",omitempty"`
-	}{t.Manifest, t.SchemaSQL, t.ConsumerSchemaSQL, o.Orders, slices.Sorted(slices.Values(o.faultKinds())), o.PointFilter, o.Depth, o.Quick, o.Incidents})
+	}{secret.Masked(o.Secrets, t.Manifest), t.SchemaSQL, t.ConsumerSchemaSQL, o.Orders, slices.Sorted(slices.Values(o.faultKinds())), o.PointFilter, o.Depth, o.Quick, o.Incidents})
 	if err != nil {
 		return "", fmt.Errorf("compute the digest of the plan: %w", err)
 	}

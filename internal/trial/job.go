@@ -104,7 +104,7 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	launcher := &target.Launcher{
 		Target: c.Target, Stack: c.Stack, Guard: c.Guard, SelfCommand: c.SelfCommand, LogsDir: c.LogsDir, ConfigFilesDir: files,
 		Ports: cmp.Or(c.Ports, NewPortPool()), Containers: c.Containers, Log: cmp.Or(c.Log, slog.New(slog.DiscardHandler)),
-		SharedSchema: c.SharedSchema, ClassArchives: c.ClassArchives,
+		SharedSchema: c.SharedSchema, ClassArchives: c.ClassArchives, Secrets: manifest.SecretsOf(c.Target).Forms(),
 	}
 	j := &Job{
 		launcher: launcher, eventReader: events, cannotBeJudged: c.CannotBeJudged, cannotConnect: c.CannotConnect,

@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/survey"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -30,6 +31,8 @@ type Init struct {
 	Folder hints.Folder
 	// Plan is what the routes of an OpenAPI document have shown. It is zero if the requests come from elsewhere.
 	Plan survey.Plan
+	// Secrets grows by each secret that init comes across.
+	Secrets *secret.Set
 	// Tell shows a line of progress. Ask asks the user for a part and calls [Init.Set], or does nothing if nobody can answer.
 	Tell func(label, text string)
 	Ask  func(context.Context, Part) error
@@ -94,7 +97,7 @@ func NewInit(ctx context.Context, dir, name string) (*Init, error) {
 	folder, err := hints.Read(ctx, dir)
 	return &Init{
 		Draft:  draft.Draft{Manifest: manifest.Manifest{Name: name, Relay: manifest.Relay{InApp: true}}, Notes: map[draft.Key][]string{}},
-		Folder: folder, dir: dir, untriedSchemas: folder.Schemas, schemaBuildsByConsumer: map[string][]manifest.Command{},
+		Folder: folder, Secrets: &secret.Set{}, dir: dir, untriedSchemas: folder.Schemas, schemaBuildsByConsumer: map[string][]manifest.Command{},
 		isGiven: map[draft.Key]bool{}, foundEnv: map[string]variable{}, ownEnvByRole: map[string]map[string]string{},
 		givenEnvByKey: map[string]map[string]variable{}, appAddressEnv: map[string]variable{}, untriedSchemasByConsumer: map[string][]hints.Schema{},
 		proposedConsumers: map[string]hints.Proposal{}, whyLeftOutByName: map[string]string{},
@@ -225,6 +228,7 @@ func (in *Init) Target() (targets.Target, error) {
 			c.Database.Schema.ByConsumer = false
 		}
 	})
+	in.shareSecrets(&t)
 	return t, err
 }
 

@@ -348,6 +348,8 @@ type Target struct {
 	ConsumerSchemaSQL map[string][]string
 	// ConnectorJSON is the text of the file Relay.Debezium.Connector.
 	ConnectorJSON string
+	// Secrets are masked in logs and results, beside those that the harness recognizes. Loading adds each {{.Secret.NAME}}.
+	Secrets []string `json:"-"`
 	// Go is a map from a role's name (app, relay, consumer or consumers.NAME) to the Go function that implements the role.
 	Go map[string]RoleFunc
 }

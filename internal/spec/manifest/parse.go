@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/connector"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -65,6 +66,7 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 	f := newProblemList(source)
 	decoder := yamlfile.Decoder{ShorthandOf: shorthandFormOf, ReportMistake: f.addAt, PositionByKey: f.positionByKey, EmptyFileHint: "write at least name, app, relay, committed and event"}
 	if decoder.Decode(text, &t.Manifest) {
+		resolveSecrets(&t, dir, f)
 		resolveSettings(&t.Manifest, dir, f)
 		checkTarget(t, f)
 		t.SchemaSQL = readSchemaFiles("schema", t.Schema.Files, dir, f)
@@ -76,8 +78,8 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 		fillRolesFromComposeFiles(&t, f)
 		checkDockerfilesExist(t, dir, f)
 	}
-	if err := f.asError(); err != nil {
-		return Target{}, err
+	if f.asError() != nil {
+		return Target{}, secret.Masked(SecretsOf(t), f.problems)
 	}
 	return t.WithDefaults(), nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/sweep/meaning"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -40,7 +41,7 @@ func (tr *Triager) SaveUnknownTrial(t Trial) (scenarioPath string, err error) {
 		return "", err
 	}
 	scenarioPath = report.DisplayPath(base + scenarioExt)
-	if saved := writeFiles(base, t, []string{t.Variant + " had no verdict", tr.replayComment(base)}); saved.err != nil {
+	if saved := tr.writeFiles(base, t, []string{t.Variant + " had no verdict", tr.replayComment(base)}); saved.err != nil {
 		return "", errors.Join(saved.err, removeFiles(base))
 	}
 	return scenarioPath, nil
@@ -53,7 +54,7 @@ func (tr *Triager) rewriteFinding(x *finding, t Trial, violation explainedViolat
 		tr.updateReportEntry(x, t, violation, tr.saveFiles(x, t, violation))
 		return nil
 	}
-	if err := replaceFiles(x.basePath, t, tr.scenarioHeader(x, violation)); err != nil {
+	if err := tr.replaceFiles(x.basePath, t, tr.scenarioHeader(x, violation)); err != nil {
 		return err
 	}
 	tr.updateReportEntry(x, t, violation, savedFiles{hasScenario: true, hasHistory: true, hasLogs: t.LogsDir != ""})
@@ -74,7 +75,7 @@ func (tr *Triager) saveFiles(x *finding, t Trial, violation explainedViolation) 
 		return savedFiles{err: fmt.Errorf("its files could not be written: %w", err)}
 	}
 	x.basePath = base
-	saved := writeFiles(base, t, tr.scenarioHeader(x, violation))
+	saved := tr.writeFiles(base, t, tr.scenarioHeader(x, violation))
 	if !saved.hasScenario {
 		x.basePath = ""
 		if err := removeFiles(base); err != nil {
@@ -123,7 +124,7 @@ func (t Trial) scenarioToSave() scenario.Scenario {
 }
 
 // writeFiles saves a trial. Each file is written completely or not at all.
-func writeFiles(base string, t Trial, header []string) savedFiles {
+func (tr *Triager) writeFiles(base string, t Trial, header []string) savedFiles {
 	var errs []error
 	succeeded := func(what string, err error) bool {
 		if pathErr, ok := errors.AsType[*atomicfile.Error](err); ok {
@@ -133,9 +134,10 @@ func writeFiles(base string, t Trial, header []string) savedFiles {
 		}
 		return err == nil
 	}
+	events := secret.Masked(tr.Secrets, t.History)
 	saved := savedFiles{
-		hasScenario: succeeded("the scenario", scenario.Save(base+scenarioExt, t.scenarioToSave(), header...)),
-		hasHistory:  succeeded("the history", atomicfile.WriteFile(base+historyExt, func(w io.Writer) error { return properties.Write(w, t.History) })),
+		hasScenario: succeeded("the scenario", scenario.Save(base+scenarioExt, t.scenarioToSave(), secret.Masked(tr.Secrets, header)...)),
+		hasHistory:  succeeded("the history", atomicfile.WriteFile(base+historyExt, func(w io.Writer) error { return properties.Write(w, events) })),
 		hasLogs:     t.LogsDir != "" && succeeded("the logs", atomicfile.CopyFolder(base+logsExt, t.LogsDir)),
 	}
 	saved.err = errors.Join(errs...)
@@ -143,9 +145,9 @@ func writeFiles(base string, t Trial, header []string) savedFiles {
 }
 
 // replaceFiles saves a trial in place of another one. The old files stay unless all new files were written.
-func replaceFiles(base string, t Trial, header []string) error {
+func (tr *Triager) replaceFiles(base string, t Trial, header []string) error {
 	next := base + ".next"
-	if saved := writeFiles(next, t, header); saved.err != nil {
+	if saved := tr.writeFiles(next, t, header); saved.err != nil {
 		return errors.Join(saved.err, removeFiles(next))
 	}
 	if err := os.RemoveAll(base + logsExt); err != nil {

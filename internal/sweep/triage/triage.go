@@ -17,6 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -28,6 +29,8 @@ type Triager struct {
 	Executor Executor
 	// FilePrefix is the start of each saved file's name. OutputDir is the folder under which the files are saved.
 	FilePrefix, OutputDir string
+	// Secrets are masked in the saved files. The field may be nil.
+	Secrets *secret.Set
 	// ReplayFlags are the flags that a replay of a saved file needs.
 	ReplayFlags []string
 	// ReplayCount is the number of times that a violation is replayed. With 0, the Triager chooses the number.

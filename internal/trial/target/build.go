@@ -34,7 +34,7 @@ func Build(ctx context.Context, target targets.Target, guard *proc.Guard, dir st
 		}
 		s := proc.Spec{
 			Name: fmt.Sprintf("build[%d]", i), Argv: c.Run, Dir: target.CommandDir(c), Env: buildEnvironment(c.Env), Guard: guard,
-			LogPath: filepath.Join(dir, fmt.Sprintf("build-%d.log", i)),
+			LogPath: filepath.Join(dir, fmt.Sprintf("build-%d.log", i)), Secrets: manifest.SecretsOf(target).Forms(),
 		}
 		if target.Clock != manifest.ClockReal && tryBuildOnClock(ctx, s) != nil {
 			continue

@@ -23,7 +23,7 @@ func (l *Launcher) PutGoRunOnClock(ctx context.Context) {
 		}
 		s := proc.Spec{
 			Name: role + ".start", Argv: argv, Dir: l.Target.WorkDir(p), Env: buildEnvironment(p.Env), Guard: l.Guard,
-			LogPath: filepath.Join(l.LogsDir, "go-run.log"),
+			LogPath: filepath.Join(l.LogsDir, "go-run.log"), Secrets: l.Secrets,
 		}
 		l.goOverlayByRole[role] = tryBuildOnClock(ctx, s)
 	}

@@ -44,6 +44,8 @@ type Launcher struct {
 	SharedSchema            *SharedSchema
 	ClassArchives           *jvm.Cache
 	Log                     *slog.Logger
+	// Secrets are the target's own. They are masked in all that its processes write.
+	Secrets []string
 	// Clock is the clock of the current trial's processes. It is nil for the real clock.
 	Clock *clock.Clock
 	// Destinations are those after the first. Prepare sets the field.

@@ -98,7 +98,7 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string, services 
 		return err
 	}
 	s := proc.Spec{
-		Name: "schema.run", Dir: l.Target.CommandDir(c), Guard: l.Guard, Secrets: passwordsIn(a),
+		Name: "schema.run", Dir: l.Target.CommandDir(c), Guard: l.Guard, Secrets: l.secretsWith(a),
 		Env:     append(environmentWithoutHarnessVars(), manifest.DatabaseEnvironment(a.Database)...),
 		LogPath: filepath.Join(logs, "migration.log"),
 	}

@@ -109,7 +109,7 @@ func (l *Launcher) startServiceOnce(ctx context.Context, all *sideServices, name
 func (l *Launcher) configureService(ctx context.Context, s *sideService, used *sideServices, dir, logsDir string) (err error) {
 	in, p, key := s.instance, s.config.Process, manifest.ServiceKey(s.name)
 	in.ReadyRule, in.ReadyTimeout = cmp.Or(p.Ready, targets.Ready{Port: true}), p.StartBudget()
-	in.Spec = proc.Spec{Name: key, Dir: p.Dir, LogPath: filepath.Join(logsDir, key+".log"), Guard: l.Guard}
+	in.Spec = proc.Spec{Name: key, Dir: p.Dir, LogPath: filepath.Join(logsDir, key+".log"), Guard: l.Guard, Secrets: l.Secrets}
 	if in.container, err = l.newContainer(ctx, key); err != nil {
 		return err
 	}

@@ -56,7 +56,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	s := &in.Spec
 	*s = proc.Spec{
 		Name: in.ID.String(), Dir: l.Target.WorkDir(p), LogPath: filepath.Join(logsDir, in.ID.String()+".log"),
-		PipeStdin: usesStdio, PipeStdout: usesStdio, Guard: l.Guard, Secrets: passwordsIn(a),
+		PipeStdin: usesStdio, PipeStdout: usesStdio, Guard: l.Guard, Secrets: l.secretsWith(a),
 		Env: append(environmentWithoutHarnessVars(), manifest.Environment(a)...),
 	}
 	if p.InContainer() { // a container inherits nothing from this machine
@@ -144,9 +144,9 @@ func (l *Launcher) assignPortAndFiles(in *Instance, templates map[string]string,
 	return nil
 }
 
-// passwordsIn returns the passwords in an instance's addresses, both plain and escaped as in a URL.
-func passwordsIn(a manifest.Addresses) []string {
-	var list []string
+// secretsWith returns the target's secrets and the passwords in an instance's addresses, both plain and escaped as in a URL.
+func (l *Launcher) secretsWith(a manifest.Addresses) []string {
+	list := slices.Clone(l.Secrets)
 	passwords := []string{a.Database.Password, a.Broker.Password}
 	for _, d := range a.Destinations {
 		passwords = append(passwords, d.Password)

@@ -1,7 +1,6 @@
 package har
 
 import (
-	"fmt"
 	"net/url"
 	"regexp"
 	"slices"
@@ -23,23 +22,18 @@ func isCredential(v request.Value) bool {
 	return v.IsInHeader && secretName.MatchString(v.Name) || !v.IsInPath && (loginToken.MatchString(v.Name) || forgeryToken.MatchString(v.Name))
 }
 
-// replaceCredential returns the template for a value that no answer supplies, or "" if the value stays. The recorded
-// token of a login is a secret, and is of no use in a new database. A fixed key has no other source, so it stays.
-func (f *flows) replaceCredential(c *call, v request.Value) (template string, _ error) {
+// replaceCredential returns the template for a value that no answer supplies, or "" if the value stays. A given
+// login replaces a recorded token. Any other credential stays, because the owner's settings or data may know it.
+func (f *flows) replaceCredential(c *call, v request.Value) (template string) {
 	switch isToken := loginToken.MatchString(v.Name) && !strings.HasPrefix(c.request.Headers[v.Name], "Basic "); {
 	case !isCredential(v):
 	case forgeryToken.MatchString(v.Name) && !v.IsInHeader:
-		return "none", nil
+		return "none"
 	case forgeryToken.MatchString(v.Name): // the whole header is left out
 	case isToken && f.hasLogin:
-		return savedTemplate("TOKEN", v), nil
-	case isToken:
-		return "", fmt.Errorf("%s: no answer in the file supplies the token in %s, and init does not copy it; record the login too, or give it with --setup; "+
-			`for a token that never changes, give --setup "sql SELECT 'THE-TOKEN' AS token"`, c.position(), v.Name)
-	default:
-		f.note("No answer supplies the header %s, so the manifest has its value. Use a key that exists only for tests.", v.Name)
+		return savedTemplate("TOKEN", v)
 	}
-	return "", nil
+	return ""
 }
 
 // cookies returns the cookies that the request sent.
@@ -57,7 +51,7 @@ func (e entry) cookies() (cookies []pair) {
 	return cookies
 }
 
-// addCookies gives a call those of its cookies that the service has set, and no others.
+// addCookies gives a call those of its cookies that the service has set, and a session that is older than the recording.
 func (f *flows) addCookies(index int) {
 	c := f.calls[index]
 	var templates []string
@@ -69,6 +63,8 @@ func (f *flows) addCookies(index int) {
 		case !sessionCookie.MatchString(cookie.Name) || c.isLikeLogin():
 		case f.hasLogin:
 			templates = append(templates, "{{.Saved.COOKIE}}")
+		case !slices.ContainsFunc(f.calls, (*call).isLikeLogin) && !slices.ContainsFunc(request.Values(c.request), isCredential):
+			templates = append(templates, manifest.Escape(cookie.Name+"="+cookie.Value))
 		default:
 			f.note("No answer sets the cookie %s, so it is left out. If the service needs it, record the login too, or give it with --setup.", cookie.Name)
 		}

@@ -45,7 +45,7 @@ func (f *flows) note(format string, args ...any) {
 }
 
 // connect keeps the writes and the reads that they need, and puts templates into them.
-func (f *flows) connect(calls []*call) error {
+func (f *flows) connect(calls []*call) {
 	const maxReadSources = 50 // a small number is in many answers
 	f.calls, f.sourcesByValue, f.firstSenderByValue, f.originalByName = calls, map[string][]source{}, map[string]int{}, map[string]string{}
 	originalByKind := map[string]*call{}
@@ -71,12 +71,9 @@ func (f *flows) connect(calls []*call) error {
 	}
 	for i, c := range calls {
 		if !c.isRead() && c.original == nil {
-			if err := f.keep(i); err != nil {
-				return err
-			}
+			f.keep(i)
 		}
 	}
-	return nil
 }
 
 var (
@@ -131,10 +128,10 @@ func (f *flows) takeAsRepeat(c, original *call) {
 func isNumber(text string) bool { return strings.Trim(text, "0123456789") == "" }
 
 // keep makes the call a part of the result, together with the calls that it needs.
-func (f *flows) keep(index int) error {
+func (f *flows) keep(index int) {
 	c := f.calls[index]
 	if c.isKept {
-		return nil
+		return
 	}
 	c.isKept = true
 	var fields []request.Field
@@ -150,10 +147,7 @@ func (f *flows) keep(index int) error {
 		case f.originalByName[v.Text] != "" && !v.IsEscaped:
 			template = manifest.Escape(f.originalByName[v.Text])
 		default:
-			var err error
-			if template, err = f.replaceCredential(c, v); err != nil {
-				return err
-			}
+			template = f.replaceCredential(c, v)
 		}
 		if template != "" {
 			fields = append(fields, v.Becoming(template))
@@ -165,11 +159,8 @@ func (f *flows) keep(index int) error {
 	})
 	f.addCookies(index)
 	for _, needed := range c.needs {
-		if err := f.keep(slices.Index(f.calls, needed)); err != nil {
-			return err
-		}
+		f.keep(slices.Index(f.calls, needed))
 	}
-	return nil
 }
 
 func savedTemplate(name string, v request.Value) string {

@@ -124,7 +124,11 @@ creator POST /orders [Authorization:Bearer {{.Saved.token}}]`,
 		"a sanitized cookie": {note: "sanitized", want: `
 setup POST /login password=pw
 creator POST /orders [Cookie:{{.Saved.COOKIE}}]`, file: record(`POST /login||password=pw|200`, `POST /orders|||201`)},
-		"a fixed key": {note: "the manifest has its value", want: `
+		"credentials from before the recording": {want: `
+creator POST /orders [Authorization:Bearer fixed]`, file: record(`POST /orders|Authorization: Bearer fixed||201`)},
+		"a session from before the recording": {want: `
+creator POST /orders [Cookie:session=fixed]`, file: record(`POST /orders|Cookie: session=fixed; _ga=s3cret||201`)},
+		"a fixed key": {note: "No answer sets the cookie", want: `
 creator POST /orders [X-Api-Key:fixed]`, file: record(`POST /orders|X-Api-Key: fixed & Cookie: session=s3cret||201`)},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -152,7 +156,6 @@ func TestABrokenFileGetsItsLineAndItsFix(t *testing.T) {
 		{record(good, good, " /a"), "line 4, entry 3: it needs a request.method such as POST, and a request.url; remove"},
 		{record(good, "POST orders"), "line 3, entry 2: request.url is no whole HTTP address; write"},
 		{record("GET /orders|||200", "POST /orders|||500"), "none of the 2 recorded requests is a POST"},
-		{record(good, `POST /pay|Authorization: Bearer s3cret||200`), "line 3, entry 2: no answer in the file supplies the token in Authorization, and init does not copy it; record"},
 		{record(strings.Split(strings.Repeat(good+"\n", MaxWrites)+good, "\n")...), "line 202, entry 201: the file has more than 200 writing requests; record"},
 	} {
 		if _, err := Read(strings.NewReader(c.file), false); err == nil || !strings.HasPrefix(err.Error(), c.want) || strings.Contains(err.Error(), "s3cret") {

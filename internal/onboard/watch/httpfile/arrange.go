@@ -120,7 +120,7 @@ func (c *call) withLeadingReads() (steps []manifest.Request) {
 // setupStep returns the call with fixed UUIDs, because no order exists during the setup.
 func (r *reader) setupStep(c *call, port int) manifest.SetupStep {
 	if request.SendsPassword(c.request) {
-		r.note("The login becomes setup, so the manifest has its password. Use an account that exists only for tests.")
+		r.note("The login becomes setup. Use an account that exists only for tests.")
 	}
 	fix := strings.NewReplacer("{{.UUID}}", fmt.Sprintf("%s%012d", samplePrefix, c.line), uuidPrefixTemplate, samplePrefix).Replace
 	step := manifest.SetupStep{Request: c.request}

@@ -107,11 +107,9 @@ func (r *reader) replaceCredentials(c *call) {
 		case value == "" || slices.ContainsFunc(manifest.SavedNamesIn(value), c.hasRuleFor(r)):
 		case isToken && (login >= 0 || r.hasLogin):
 			headers[name] = h[1]
-		case name == "Cookie" || strings.Contains(value, "eyJ") || strings.Contains(value, "{{"):
+		case isUselessWebToken(value) || strings.Contains(value, "{{"):
 			delete(headers, name)
 			r.note("No login supplies the header %s, so it is left out. If the service needs it, give the login with --setup.", name)
-		default:
-			r.note("No answer supplies the header %s, so the manifest has its value. Use a key that exists only for tests.", name)
 		}
 	}
 	if login < 0 {
