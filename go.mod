@@ -44,6 +44,7 @@ require (
 	github.com/twmb/franz-go/pkg/kadm v1.20.0
 	github.com/twmb/franz-go/pkg/kmsg v1.15.3
 	go.uber.org/goleak v1.3.0
+	go.yaml.in/yaml/v3 v3.0.5
 	golang.org/x/mod v0.44.0
 	golang.org/x/sys v0.50.0
 	golang.org/x/text v0.44.0
@@ -55,8 +56,6 @@ require (
 )
 
 require golang.org/x/sync v0.25.0 // indirect
-
-require go.yaml.in/yaml/v3 v3.0.5
 
 require (
 	dario.cat/mergo v1.0.2 // indirect

@@ -206,7 +206,7 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 			fmt.Fprintln(c.app.stdout, "  "+line)
 		}
 		c.printNextAttempt(found)
-		return "", exit.BadInput("%s; %s\n  Complete %s by hand, or change that and run init again with --force.%s", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path, flagsForFailure(f)+flagsForRefusedCall(found.Attempts))
+		return "", exit.BadInput("%s; %s\n  Complete %s by hand, or run init with --force once that is solved.%s", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path, flagsForFailure(f)+flagsForRefusedCall(found.Attempts))
 	}
 	if writeErr != nil {
 		return properties.Pass, writeErr

@@ -100,7 +100,11 @@ func (s *survey) tryAll(routes []*openapi.Route) {
 }
 
 // retryCreations sends the refused ones again, because an order may need stock or a cart that its request does not name.
+// Once a route has had an event, only the likeliest are worth that.
 func (s *survey) retryCreations(routes []*openapi.Route) {
+	if slices.ContainsFunc(s.accepted, s.mayBeOrder) {
+		routes = routes[:min(len(routes), batchSize)]
+	}
 	for r := range s.pass(routes) {
 		key, earlier := callKey{r, 0}, slices.Clone(s.accepted)
 		if first := s.callByKey[key]; first != nil && !first.hasWorked() && stageOf(r) == 0 {
