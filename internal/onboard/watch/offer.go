@@ -18,6 +18,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/capture"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
@@ -32,12 +33,13 @@ type offer struct {
 	// openWrites counts the writes that are not printed yet. Their events wait for that.
 	openWrites      atomic.Int32
 	shownEventCount int
+	isEventShown    map[string]bool
 }
 
 // offerToOwner lets the recorder's clients use the service.
 func (w *watcher) offerToOwner(ctx context.Context, r *Recorder) error {
 	ctx, end := context.WithCancelCause(ctx)
-	o := &offer{watcher: w, recorder: r, app: w.live.Instances.Get(faults.App.Instance(0)), end: end}
+	o := &offer{watcher: w, recorder: r, app: w.live.Instances.Get(faults.App.Instance(0)), end: end, isEventShown: map[string]bool{}}
 	var waiting sync.WaitGroup
 	defer func() {
 		end(nil)
@@ -120,6 +122,7 @@ func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
 		o.openWrites.Add(1)
 		defer o.openWrites.Add(-1)
 	}
+	o.collectSecrets(*x)
 	begin := o.live.Elapsed()
 	if send(); hasFailed(*x) {
 		_ = wait.Sleep(ctx, 3*pollInterval) // a refused connection or the app's exit may be noticed after the answer
@@ -140,6 +143,18 @@ func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
 		}
 		o.recorder.tell("request", "%s", text)
 	})
+}
+
+// collectSecrets has a request's secrets masked before the service's log or the command's output can repeat them.
+func (o *offer) collectSecrets(x har.Exchange) {
+	const maxSearchedBytes = 64 << 10
+	known := o.recorder.in.Secrets
+	for _, text := range []string{x.URI, string(x.Body[:min(len(x.Body), maxSearchedBytes)])} {
+		known.AddSpans(text, secret.InText(text))
+	}
+	for name := range x.Header {
+		known.AddSpans(x.Header.Get(name), secret.InHeader(name, x.Header.Get(name)))
+	}
 }
 
 // withDatabase waits for its turn, and calls use unless this start has ended.
@@ -184,13 +199,17 @@ func (o *offer) rowsSince(ctx context.Context, begin time.Duration) string {
 	return strings.Join(rows, ", ")
 }
 
+// showEvents prints each event once, however often a relay tries to publish it.
 func (o *offer) showEvents() {
 	published := o.traffic.published()
 	if o.openWrites.Load() > 0 {
 		return
 	}
 	for _, p := range published[o.shownEventCount:] {
-		o.recorder.tell("event", "%s, from the %s", withoutTokens(p.Topic), p.role)
+		if key := fmt.Sprint(p.Topic, p.Header, string(p.Body)); !o.isEventShown[key] {
+			o.isEventShown[key] = true
+			o.recorder.tell("event", "%s, from the %s", withoutTokens(p.Topic), p.role)
+		}
 	}
 	o.shownEventCount = len(published)
 }

@@ -22,18 +22,23 @@ func isCredential(v request.Value) bool {
 	return v.IsInHeader && secretName.MatchString(v.Name) || !v.IsInPath && (loginToken.MatchString(v.Name) || forgeryToken.MatchString(v.Name))
 }
 
-// replaceCredential returns the template for a value that no answer supplies, or "" if the value stays. A given
-// login replaces a recorded token. Any other credential stays, because the owner's settings or data may know it.
+// replaceCredential returns the template for a value that no answer supplies, or "" if the value stays. Unless the user's
+// setup logs in, a token stays: it may be in the owner's dump, or signed with their key.
 func (f *flows) replaceCredential(c *call, v request.Value) (template string) {
 	switch isToken := loginToken.MatchString(v.Name) && !strings.HasPrefix(c.request.Headers[v.Name], "Basic "); {
 	case !isCredential(v):
-	case forgeryToken.MatchString(v.Name) && !v.IsInHeader:
+	case f.hasLogin && forgeryToken.MatchString(v.Name): // it belongs to another session
 		return "none"
-	case forgeryToken.MatchString(v.Name): // the whole header is left out
-	case isToken && f.hasLogin:
+	case f.hasLogin && isToken:
 		return savedTemplate("TOKEN", v)
+	default:
+		f.noteKept(v.Name)
 	}
 	return ""
+}
+
+func (f *flows) noteKept(name string) {
+	f.note("No answer supplies %s, so it is kept as it was sent, in the private file. If it expires, record the login too.", name)
 }
 
 // cookies returns the cookies that the request sent.
@@ -60,18 +65,35 @@ func (f *flows) addCookies(index int) {
 		switch {
 		case isSet:
 			templates = append(templates, manifest.Escape(cookie.Name)+"={{.Saved."+f.save(from, c, true)+"}}")
-		case !sessionCookie.MatchString(cookie.Name) || c.isLikeLogin():
 		case f.hasLogin:
-			templates = append(templates, "{{.Saved.COOKIE}}")
-		case !slices.ContainsFunc(f.calls, (*call).isLikeLogin) && !slices.ContainsFunc(request.Values(c.request), isCredential):
+			if sessionCookie.MatchString(cookie.Name) && !c.isLikeLogin() {
+				templates = append(templates, "{{.Saved.COOKIE}}")
+			}
+		case f.mayHoldSession(cookie, c) && !f.isStale(cookie, index):
 			templates = append(templates, manifest.Escape(cookie.Name+"="+cookie.Value))
-		default:
-			f.note("No answer sets the cookie %s, so it is left out. If the service needs it, record the login too, or give it with --setup.", cookie.Name)
+			f.noteKept("the cookie " + cookie.Name)
 		}
 	}
 	if len(templates) > 0 {
 		c.request.Headers["Cookie"] = strings.Join(slices.Compact(templates), "; ")
 	}
+}
+
+// mayHoldSession goes by the cookie's name, or by its length if nothing else says who is calling.
+func (f *flows) mayHoldSession(cookie pair, c *call) bool {
+	const minSessionLength = 20
+	if sessionCookie.MatchString(cookie.Name) || forgeryToken.MatchString(cookie.Name) {
+		return true
+	}
+	return len(cookie.Value) >= minSessionLength && c.request.Headers["Authorization"] == "" && !slices.ContainsFunc(f.calls, (*call).isLogin)
+}
+
+// isStale reports whether a browser still had the cookie from an earlier visit: the answer replaces it on the way to a login.
+func (f *flows) isStale(cookie pair, index int) bool {
+	c := f.calls[index]
+	isReplaced := slices.ContainsFunc(c.answer().Header["Set-Cookie"], func(line string) bool { return strings.HasPrefix(line, cookie.Name+"=") })
+	// A value from an earlier answer, such as the token of the login form, may be bound to the old cookie.
+	return isReplaced && len(c.needs) == 0 && slices.ContainsFunc(f.calls[index:], (*call).isLogin)
 }
 
 // setterOf returns the answer that has set a cookie. Some services renew the cookie in every answer. The login's value

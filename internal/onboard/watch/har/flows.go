@@ -155,7 +155,7 @@ func (f *flows) keep(index int) {
 	}
 	c.request = request.WithFresh(c.request, fields...)
 	maps.DeleteFunc(c.request.Headers, func(name, value string) bool {
-		return forgeryToken.MatchString(name) && manifest.SavedNamesIn(value) == nil
+		return f.hasLogin && forgeryToken.MatchString(name) && manifest.SavedNamesIn(value) == nil
 	})
 	f.addCookies(index)
 	for _, needed := range c.needs {
@@ -172,7 +172,7 @@ func savedTemplate(name string, v request.Value) string {
 
 // sourceOf returns the earlier answer from which the call with that index has a value.
 func (f *flows) sourceOf(v request.Value, index int) (_ source, ok bool) {
-	sources := slices.DeleteFunc(slices.Clone(f.sourcesByValue[v.Text]), func(s source) bool { return s.index >= index })
+	sources := slices.DeleteFunc(slices.Clone(f.sourcesByValue[v.Text]), func(s source) bool { return s.index >= index || s.isOnlyProposed(v) })
 	if request.IsVersionName(v.Name) {
 		slices.Reverse(sources)
 		return first(sources, func(s source) bool { return request.IsVersionName(s.Name) })
@@ -196,6 +196,15 @@ func (f *flows) sourceOf(v request.Value, index int) (_ source, ok bool) {
 		return (v.IsInPath || request.IsIDName(v.Name)) && request.IsIDName(s.Name) && !isEcho &&
 			strings.Contains(plainName(c.lastWord()+s.Rule), subject) && (subject != "" || !v.IsInPath && !c.isRead() && !c.isLikeLogin())
 	})
+}
+
+// isOnlyProposed reports whether a form was filled in with a value that its sender may choose. Such a value stays in the
+// request, where init can make it new for each order.
+func (s source) isOnlyProposed(v request.Value) bool {
+	if !strings.HasPrefix(s.Rule, "body ~ ") || isCredential(v) {
+		return false
+	}
+	return len(v.Text) < minUniqueLength && !isNumber(v.Text) || strings.Contains(plainName(v.Name), "idempoten")
 }
 
 func first(sources []source, matches func(source) bool) (_ source, ok bool) {

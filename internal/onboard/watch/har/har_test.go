@@ -128,8 +128,24 @@ creator POST /orders [Cookie:{{.Saved.COOKIE}}]`, file: record(`POST /login||pas
 creator POST /orders [Authorization:Bearer fixed]`, file: record(`POST /orders|Authorization: Bearer fixed||201`)},
 		"a session from before the recording": {want: `
 creator POST /orders [Cookie:session=fixed]`, file: record(`POST /orders|Cookie: session=fixed; _ga=s3cret||201`)},
-		"a fixed key": {note: "No answer sets the cookie", want: `
-creator POST /orders [X-Api-Key:fixed]`, file: record(`POST /orders|X-Api-Key: fixed & Cookie: session=s3cret||201`)},
+		"credentials that no answer has issued": {note: "kept as it was sent", want: `
+creator POST /orders csrf=c [Authorization:Bearer t Cookie:session=s X-Api-Key:k X-Csrf:c]`,
+			file: record(`POST /orders|X-Api-Key: k & Authorization: Bearer t & X-CSRF: c & Cookie: theme=dark; session=s|csrf=c|201`)},
+		"a session with a name of its own": {want: `creator POST /orders [Cookie:shop=0123456789abcdef0123]`,
+			file: record(`POST /orders|Cookie: theme=dark; shop=0123456789abcdef0123||201`)},
+		"an old session that a login replaces": {want: `
+setup POST /login password=pw [sid:header:Set-Cookie ~ ^sid=([^;]+)]
+creator POST /orders [Cookie:sid={{.Saved.sid}}]`,
+			file: record(`POST /login|Cookie: sid=old|password=pw|200|Set-Cookie: sid=s3cret`, `POST /orders|Cookie: sid=s3cret||201`)},
+		"an old session that a page renews": {want: `
+setup GET / [Cookie:sid=old] [sid:header:Set-Cookie ~ ^sid=([^;]+)]
+creator POST /orders [Cookie:sid={{.Saved.sid}}]`,
+			file: record(`GET /|Cookie: sid=old||200|Set-Cookie: sid=s3cret`, `POST /orders|Cookie: sid=s3cret||201`)},
+		"a form that is filled in": {want: `
+setup GET / [cart:body ~ name="cart"[^<>]*? (?:value|content)="([^"]+)"]
+creator POST /orders ref=first&idempotency_key=key-00001&cart={{.Saved.cart}}`, file: record(
+			`GET /|||200||<input name="ref" value="first"><input name="idempotency_key" value="key-00001"><input name="cart" value="cart-0001">`,
+			`POST /orders||ref=first&idempotency_key=key-00001&cart=cart-0001|201`)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := Read(strings.NewReader(c.file), c.hasLogin)
