@@ -26,6 +26,7 @@ func (p *Server) SetTemplateOnBase(ctx context.Context, key string, load, apply 
 		if old := p.base.Swap(b); old != nil {
 			p.dropper.scheduleDrop(old.Database)
 		}
+		p.shareBase(ctx, b)
 	}
 	return b.slots, p.setTemplateFrom(ctx, b.quotedName(), apply)
 }
@@ -51,6 +52,40 @@ func (p *Server) loadBase(ctx context.Context, key string, load database.CreateS
 		b.transactionID = row["id"]
 		return err
 	})
+}
+
+// loadedSeed is a copy of the files of a server with a base.
+type loadedSeed struct {
+	dir       string
+	base      *base
+	usesSCRAM bool
+}
+
+// shareBase lets the local servers that start later begin with the first base of the session. Without pg_basebackup, or without
+// room for the copy, each of them loads the dump itself.
+func (p *Server) shareBase(ctx context.Context, b *base) {
+	c, isLocal := p.Managed.(*cluster)
+	if !isLocal || c.Seed == nil {
+		return
+	}
+	c.Seed.loadOnce.Do(func() {
+		dir := c.Seed.dir + "-loaded"
+		if c.makeFolder(dir) == nil && c.takeBaseBackup(ctx, p, dir) == nil {
+			c.Seed.loaded.Store(&loadedSeed{dir, b, p.usesSCRAM.Load()})
+		}
+	})
+}
+
+func (p *Server) adoptBaseOfSeed() {
+	c, isLocal := p.Managed.(*cluster)
+	if !isLocal || c.loadedSeed == nil {
+		return
+	}
+	own := *c.loadedSeed.base
+	own.Database = &Database{name: own.name, server: p, cancelCleanup: func() {}}
+	p.base.Store(&own)
+	p.Options.RunID += "b" // this server may replace the seed's own, whose names are taken
+	p.usesSCRAM.Store(c.loadedSeed.usesSCRAM)
 }
 
 // notFromBaseSQL returns a condition for the rows that were written after the dump had been loaded.

@@ -36,6 +36,7 @@ type cluster struct {
 	osUser        *proc.Credential
 	cancelCleanup func() // tells the guard process that the shared memory segment is gone
 	port          int
+	loadedSeed    *loadedSeed // nil if the cluster has begun empty
 }
 
 // serverSettings returns the settings of a managed server. All other settings keep their defaults. In particular,

@@ -84,6 +84,7 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 	}
 	p.monitorConn, p.createConn, p.dropConn = &adminConn{config: p.config}, &adminConn{config: p.configForCreatingDatabases()}, &adminConn{config: p.config}
 	if err = p.checkVersion(ctx); err == nil && p.IsManaged() {
+		p.adoptBaseOfSeed()
 		err = p.allowCommonOutputPlugins(ctx)
 	}
 	if err != nil {

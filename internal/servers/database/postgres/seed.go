@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
@@ -26,9 +27,12 @@ type Seed struct {
 	password   string
 	createOnce sync.Once
 	createErr  error
+	// loaded replaces dir once a server has loaded a dump.
+	loaded   atomic.Pointer[loadedSeed]
+	loadOnce sync.Once
 }
 
-// NewSeed returns a seed that will keep its data in dir, which must not exist yet. The caller must remove dir, but
+// NewSeed returns a seed that will keep its data in dir, which must not exist yet. The caller must remove its parent, but
 // not before all servers have started.
 func NewSeed(dir string) *Seed { return &Seed{dir: dir, password: rand.Text()} }
 
@@ -38,7 +42,11 @@ func (s *Seed) copyToCluster(ctx context.Context, c *cluster) error {
 	if s.createErr != nil {
 		return s.createErr
 	}
-	return c.runAsServerUser(ctx, "cp", "-Rp", s.dir+"/.", c.dataDir)
+	dir := s.dir
+	if c.loadedSeed = s.loaded.Load(); c.loadedSeed != nil {
+		dir = c.loadedSeed.dir
+	}
+	return c.runAsServerUser(ctx, "cp", "-Rp", dir+"/.", c.dataDir)
 }
 
 // makeFolder creates a folder that only the server's user can access.

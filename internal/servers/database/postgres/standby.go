@@ -93,13 +93,7 @@ func (s *Standby) start(ctx context.Context) error {
 		return err
 	}
 	c.cancelCleanup = cancelCleanup
-	if err := server.RunToCompletion(ctx, proc.Spec{
-		Name: baseBackupProgram, Dir: c.Dir, Env: append(serverEnvironment(), "PGPASSWORD="+c.password), User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
-		Argv: []string{
-			filepath.Join(c.binaries.dir, baseBackupProgram), "--pgdata", c.dataDir, "--host", s.primary.config.Host, "--port", strconv.Itoa(int(s.primary.config.Port)),
-			"--username", server.User, "--no-password", "--checkpoint", "fast", "--wal-method", "fetch", "--write-recovery-conf", "--no-sync", "--no-manifest",
-		},
-	}, 0); err != nil {
+	if err := c.takeBaseBackup(ctx, s.primary, c.dataDir, "--write-recovery-conf"); err != nil {
 		return err
 	}
 	if err := c.start(ctx); err != nil {
@@ -113,6 +107,17 @@ func (s *Standby) start(ctx context.Context) error {
 	}
 	s.server.Options.RunID += "s" + strconv.Itoa(c.port) // the copy already has databases with the names of the job's server
 	return nil
+}
+
+// takeBaseBackup copies the files of a running server into an empty folder.
+func (c *cluster) takeBaseBackup(ctx context.Context, of *Server, dir string, flags ...string) error {
+	return server.RunToCompletion(ctx, proc.Spec{
+		Name: baseBackupProgram, Dir: c.Dir, Env: append(serverEnvironment(), "PGPASSWORD="+c.password), User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
+		Argv: append([]string{
+			filepath.Join(c.binaries.dir, baseBackupProgram), "--pgdata", dir, "--host", of.config.Host, "--port", strconv.Itoa(int(of.config.Port)),
+			"--username", server.User, "--no-password", "--checkpoint", "fast", "--wal-method", "fetch", "--no-sync", "--no-manifest",
+		}, flags...),
+	}, 0)
 }
 
 // PrimaryAddr returns the host:port of the server that the standby follows.
