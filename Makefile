@@ -192,6 +192,10 @@ bench-quick: build ## the time of --quick for each of TARGETS, as a ratio agains
 	(cd "$$old" && go build -o outboxtest ./cmd/outboxtest); \
 	go run ./tools/quickratio -rounds $(ROUNDS) -flags '$(QUICKFLAGS)' $(if $(INIT),-init) "$$old/outboxtest" ./outboxtest $(TARGETS)
 
+.PHONY: bench-dump
+bench-dump: build ## the time of --quick with a dump of 100 MB, as a ratio against empty tables
+	tools/dumpratio/ratio.sh ./outboxtest
+
 .PHONY: bench-search
 bench-search: ## how many trials until each mutant is caught: sweep, random moments, random times
 	go test -run '^$$' -bench Search -benchtime 1x -timeout 12h ./test/e2e

@@ -340,7 +340,7 @@ type Target struct {
 	// Ref is the target's name in a scenario file: the name of a built-in target, or the manifest's path. If Ref
 	// is empty, scenario files name no target.
 	Ref string
-	// SchemaSQL is the text of the schema files.
+	// SchemaSQL is the text of the schema files. For a file of 4 MiB or more, and for an archive, it has a line that refers to the file.
 	SchemaSQL []string
 	// MySQLSchemaSQL replaces SchemaSQL when an option moves the target to MySQL or MariaDB. No key of a manifest sets it.
 	MySQLSchemaSQL []string
