@@ -157,3 +157,12 @@ func TestARecordingKeepsASessionFromTheDump(t *testing.T) {
 		"curl", "-s", "--noproxy", "*", address+"/orders", "-b", "sid=made-up-session-4711", "-d", "csrf=made-up-csrf-4711&reference=first")
 	replayInFreshClone(t, dir)
 }
+
+func TestTheLogsOfAFailedRecordingHaveNoSecret(t *testing.T) {
+	dir, address := webshop(t)
+	wantPhrases(t, runInWebshop(t, dir, 3, "init", "--jobs", "1", "--schema", "none", "--record", "--",
+		"curl", "-s", "--noproxy", "*", address+"/login", "-d", "password=made-up-password"), "needs its tables")
+	if log := textOf(t, filepath.Join(dir, ".outboxtest/init.logs/app.0.log")); webshopSecret.MatchString(log) || !strings.Contains(log, "'password'") {
+		t.Errorf("the log is:\n%s", log)
+	}
+}

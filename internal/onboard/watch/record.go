@@ -5,6 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
@@ -104,12 +107,28 @@ func (r *Recorder) Watch(ctx context.Context, s *session.Session) (*Findings, er
 		if found == nil {
 			return nil, RecordError{unusable}
 		}
-		r.in.take(found)
+		if r.in.take(found); found.LogsDir != "" && r.maskLogs(found.LogsDir) != nil {
+			found.LogsDir = "" // so they are not kept
+		}
 		return found, nil
 	}
 	r.in.takeRecording(recording)
 	r.in.Tell("again", "The recording has ended. The service gets a new database, and init sends the requests itself.")
 	return r.in.Watch(ctx, s)
+}
+
+// maskLogs hides the secrets that became known only after the processes had started.
+func (r *Recorder) maskLogs(dir string) error {
+	return filepath.WalkDir(dir, func(path string, file fs.DirEntry, err error) error {
+		if err != nil || !file.Type().IsRegular() {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(path, []byte(r.in.Secrets.Mask(string(text))), 0o600)
+	})
 }
 
 // record returns errRecorded if there are requests, or else the findings of the start that has failed.

@@ -62,6 +62,7 @@ class Handler(service.Handler):
             else:
                 self.reply(403, "Log in first")
         except (OSError, pg.Refused) as error:
+            print("failed:", form, flush=True)
             self.reply(503, str(error))
 
     def form(self, action, **fields):
