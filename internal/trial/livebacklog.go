@@ -22,11 +22,15 @@ func (l *Live) HoldEvents(state manifest.EventState) *wire.MessageHold {
 }
 
 // UnsettledMessages returns how many messages each of the broker's subscriptions has yet to receive or to acknowledge.
-func (l *Live) UnsettledMessages(ctx context.Context) (countBySubscription map[string]int, _ error) {
+// The second result is [outlook.ConsumerWork.HasUntimedJob].
+func (l *Live) UnsettledMessages(ctx context.Context) (countBySubscription map[string]int, hasUntimedJob bool, _ error) {
 	consumers, err := l.trial.ledgers.Stream.Consumers(ctx)
 	countBySubscription = map[string]int{}
+	isAnyTimed := false
 	for _, c := range consumers {
 		countBySubscription[c.Name] += c.Pending + c.AckPending
+		hasUntimedJob = hasUntimedJob || c.AckPending > 0
+		isAnyTimed = isAnyTimed || !c.IsUntimed && c.Pending+c.AckPending > 0
 	}
-	return countBySubscription, err
+	return countBySubscription, hasUntimedJob && !isAnyTimed, err
 }

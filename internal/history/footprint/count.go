@@ -95,6 +95,8 @@ type share struct {
 	isCovered, isDoubtful bool
 	// lastCommit and lastTurn say when the event last got something.
 	lastCommit, lastTurn int
+	// declinedAt and reportedAt are numbers of commits, or 0. See [tally.noteDeclined].
+	declinedAt, reportedAt int
 	// statuses are those of another row that its rows have recorded.
 	statuses []string
 	// calls and keys are those of the calls that were due. The two flags describe the further calls.
@@ -150,6 +152,7 @@ func (t *tally) addWrite(a *account, tx transaction, w write) {
 		a.turnAtLastDelete = a.turn
 	}
 	if !w.fits(a.effect) {
+		t.noteDeclined(a, tx, w)
 		return
 	}
 	a.hasNamedRow = a.hasNamedRow || len(w.byID)+len(w.byOrder) > 0
@@ -162,6 +165,7 @@ func (t *tally) addWrite(a *account, tx transaction, w write) {
 	if due := keep(causes, func(e *event) bool { return !e.IsUncommitted }); w.Kind != history.ChangeInsert || slices.ContainsFunc(due, a.lacks) {
 		causes = due
 	}
+	t.noteReport(a, w, causes)
 	switch {
 	case len(causes) == 0:
 		a.hasWriteWithoutCause = a.hasWriteWithoutCause || tx.namesNothing()
@@ -238,6 +242,7 @@ func (t *tally) outcomeOf(e *event) Outcome {
 		case s.got > s.due && !effect.Verb.IsIdempotent():
 			o.Repeated, o.Times = append(o.Repeated, effect), max(o.Times, (s.got+s.due-1)/s.due)
 		case s.got >= s.due, s.isCovered, e.IsOvertaken, e.IsSuperseded && effect.Verb.IsIdempotent():
+		case t.hasReportedDecline(e, s):
 		case s.isDoubtful:
 			o.Doubtful = append(o.Doubtful, effect)
 		default:

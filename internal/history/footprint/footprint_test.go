@@ -279,3 +279,17 @@ func TestTheLogContradictsAQuery(t *testing.T) {
 		}
 	}
 }
+
+func TestADeclineThatIsReportedIsAnOutcome(t *testing.T) {
+	for steps, want := range map[string]string{
+		"update orders ref=o1 status=failed; POST /paid ref=o1":                    "1",
+		"POST /paid ref=o1; update orders ref=o1 status=failed":                    "0",
+		"POST /paid ref=o1; update orders ref=o1 status=failed; POST /paid ref=o1": "0",
+		"update orders ref=o1 status=busy; POST /paid ref=o1":                      "0",
+		"update orders ref=o1 status=failed":                                       "0",
+	} {
+		if got := describe(Count(recordOf(forOrders(1, "get 1; "+steps)...), footprintOf("set orders.status = paid", "call hook /paid"))); got != want {
+			t.Errorf("%s: got %s, want %s", steps, got, want)
+		}
+	}
+}

@@ -20,7 +20,10 @@ func Learn(r Record) manifest.Footprint {
 	learned := l.confirmRows(r)
 	for eventType, effects := range calls {
 		// The answer may not have been what the consumer needs, and a run would then test only its handling of errors.
-		if !slices.ContainsFunc(l.proposals, func(p proposal) bool { return p.eventType == eventType && p.recordsFailure() }) {
+		hasMostlyFailed := func(p proposal) bool {
+			return p.eventType == eventType && p.recordsFailure() && 2*len(l.countsByProposal[p]) > len(l.leastDelivered(eventType))
+		}
+		if !slices.ContainsFunc(l.proposals, hasMostlyFailed) {
 			learned[eventType] = append(learned[eventType], effects...)
 		}
 	}

@@ -29,6 +29,8 @@ type ConsumerWork struct {
 	// Activity counts all rows and messages of the service.
 	Activity     int
 	LacksEffects bool
+	// HasUntimedJob means that a consumer works on a message, and that no timer of the broker runs for any.
+	HasUntimedJob bool
 }
 
 // Learning follows the consumers from look to look, through all waits of a trial.
@@ -64,6 +66,9 @@ func (l *Learning) Observe(now time.Duration, work ConsumerWork) {
 
 // NextSkip returns how far the clock may skip after the last look. It is 0 while the broker has work to do.
 func (l *Learning) NextSkip() time.Duration {
+	if l.MaySkip && l.last.HasUntimedJob && l.now >= l.progressAt+unseenTaskTime {
+		return max(0, min(applyTime, l.progressAt+slowTimerTime-l.now))
+	}
 	if !l.MaySkip || l.last.Unsettled > 0 || l.last.Deliveries == 0 {
 		return 0
 	}
@@ -76,6 +81,9 @@ func (f *Fold) ReasonsToLearn(l *Learning) []Reason {
 	budget := w.forHop(f.consumerHop()).budget(deadlinesUntilProbe)
 	if l.last.Unsettled > 0 { // no process has died, so no lease has to end
 		w.add(HeldMessage, w.noun.String(), l.progressAt+callTime)
+	}
+	if l.last.HasUntimedJob {
+		w.add(HeldMessage, w.noun.String(), l.progressAt+slowTimerTime)
 	}
 	if l.last.LacksEffects {
 		w.addFor(Deadlines, faults.Consumer, l.progressAt+budget)

@@ -23,6 +23,9 @@ func TestTheWaitToLearnEffectsEndsOnEvidence(t *testing.T) {
 		"slow tasks": {func(s int) ConsumerWork {
 			return ConsumerWork{Unsettled: 3 - s/20, Deliveries: 3, Activity: s / 20}
 		}, false, 61},
+		"jobs of 40 seconds": {func(s int) ConsumerWork {
+			return ConsumerWork{Unsettled: 2 - s/40, Deliveries: 2, HasUntimedJob: s < 80}
+		}, true, 80},
 		"tasks that are acknowledged first": {func(s int) ConsumerWork {
 			return ConsumerWork{Outputs: s / 15, Activity: s / 15, LacksEffects: s < 45}
 		}, false, 46},

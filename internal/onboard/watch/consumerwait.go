@@ -20,14 +20,17 @@ func (w *watcher) awaitConsumers(ctx context.Context, read func() (infer.Seen, e
 	err := w.await(ctx, outlook.LongestRealWait, func() (_ bool, err error) {
 		for hasSkipped := true; hasSkipped; {
 			// The broker comes first, so that the rows have the effect of each message that it has seen settled.
-			if unsettled, err = w.readUnsettled(ctx); err != nil {
+			var hasUntimedJob bool
+			if unsettled, hasUntimedJob, err = w.readUnsettled(ctx); err != nil {
 				return false, err
 			}
 			seen, err := read()
 			if err != nil {
 				return false, err
 			}
-			w.learning.Observe(w.live.Elapsed(), workOfConsumers(seen, unsettled, lacksEffects()))
+			work := workOfConsumers(seen, unsettled, lacksEffects())
+			work.HasUntimedJob = hasUntimedJob && work.Unsettled > 0
+			w.learning.Observe(w.live.Elapsed(), work)
 			if hasSkipped, err = w.skipForTasks(ctx, w.live.Elapsed()-begin); err != nil {
 				return false, err
 			}
@@ -55,12 +58,12 @@ func (w *watcher) measurePoll() {
 }
 
 // readUnsettled returns the subscriptions that have work left, without those that an earlier wait has given up.
-func (w *watcher) readUnsettled(ctx context.Context) (countByName map[string]int, err error) {
+func (w *watcher) readUnsettled(ctx context.Context) (countByName map[string]int, hasUntimedJob bool, err error) {
 	if len(w.consumers()) > 0 {
-		countByName, err = w.live.UnsettledMessages(ctx)
+		countByName, hasUntimedJob, err = w.live.UnsettledMessages(ctx)
 	}
 	maps.DeleteFunc(countByName, func(name string, count int) bool { return count == 0 || slices.Contains(w.stuckSubscriptions, name) })
-	return countByName, err
+	return countByName, hasUntimedJob, err
 }
 
 func countActivity(seen infer.Seen) int {

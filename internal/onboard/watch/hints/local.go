@@ -180,6 +180,9 @@ func (l *launch) localPath(text, dir string) string {
 	if l.image == nil || !l.matches(`^[\w.-]*/[\w.-][\w./-]*$|^[\w-]+\.\w+$`, text) {
 		return text
 	}
+	if path.Clean(text) == l.image.workDir { // a file that was copied there would match too
+		return relative(dir, l.dir)
+	}
 	if found := cmp.Or(l.find(text, l.exists), l.find(text+".js", l.exists)); found != "" {
 		return relative(dir, found)
 	}

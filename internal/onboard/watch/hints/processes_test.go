@@ -53,6 +53,7 @@ func TestACommandOfAContainerRunsInTheFolder(t *testing.T) {
 		"node dist/src/main.js | 83 | PORT=83 | [npm run db:migrate]": {
 			"package.json": `{"scripts":{"start":"yarn db:migrate && nest start --watch","db:migrate":"x"}}`, "dist/src/main.js": "", ".env.sample": "PORT=83",
 		},
+		"serve | 0 | PYTHONPATH=.": {"Dockerfile": "FROM a\nWORKDIR /app\nCOPY a.txt /app/\nENV PYTHONPATH=/app\nCMD serve", "a.txt": ""},
 		"node api.js | 0": {
 			"compose.yaml": "services:\n  api: {build: ., command: npm run check}", "Dockerfile": "FROM node\nCOPY . .",
 			"package.json": `{"scripts":{"check":"jest --ci","api:start":"node api.js"}}`, "api.js": "",

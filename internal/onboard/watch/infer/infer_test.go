@@ -299,3 +299,12 @@ func TestAnItemIsNotTakenForItsOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestARowThatAListenerAddsIsNotTheOrder(t *testing.T) {
+	const job, note, mark = "INSERT jobs id[bigint]:ROW ref[text]:'TOKEN'", "INSERT notes ref[text]:'TOKEN'", "UPDATE jobs id[bigint]:ROW ref[text]:'TOKEN' sent[boolean]:true"
+	for want, changes := range map[string][]string{"jobs": {job, mark, note}, "notes": {job, note, mark}} {
+		if rows, _ := (service{changes: changes}).watch().RowsByToken(); rows.Table.Name != want {
+			t.Errorf("the orders are in %s, want %s", rows.Table.Name, want)
+		}
+	}
+}

@@ -113,10 +113,22 @@ func (s Seen) findRows(answerRule string, holds func(Order, outboxrow.Column) bo
 // table, or in a record of idempotency keys.
 func (s Seen) bestRows(found []OrderRows) (OrderRows, bool) {
 	return best(found, func(o OrderRows) []bool {
-		withEvent := s.inserts(func(c Change) bool { return c.Transaction == o.rows[0].Transaction && isOutbox(c.Definition) })
-		return []bool{!o.rows[0].IsByConsumer, !o.IsInOutbox(), len(withEvent) > 0, !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(),
+		return []bool{!o.rows[0].IsByConsumer, !s.followsMark(o), !o.IsInOutbox(), s.isWithOutboxRow(o.rows[0]), !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(),
 			!o.isListedInAnswer(), slices.Contains(o.Table.Unique, o.Column), o.AnswerRule != "" && slices.Contains(o.Table.Key, o.Column), s.hasOneRowEach(o)}
 	})
+}
+
+// followsMark reports whether the row came only after its event was taken from an outbox. A lost event would leave no such row.
+func (s Seen) followsMark(o OrderRows) bool {
+	own := o.rows[0]
+	return slices.ContainsFunc(s.Changes, func(c Change) bool {
+		isEarlierMark := c.Kind != outboxrow.Insert && isOutbox(c.Definition) && c.Transaction < own.Transaction
+		return isEarlierMark && !s.isWithOutboxRow(own) && slices.Contains(valuesIn(c.Row), valueOf(own.Row, o.Column))
+	})
+}
+
+func (s Seen) isWithOutboxRow(row Change) bool {
+	return len(s.inserts(func(c Change) bool { return c.Transaction == row.Transaction && isOutbox(c.Definition) })) > 0
 }
 
 func (o OrderRows) values(column string) (values []string) {
