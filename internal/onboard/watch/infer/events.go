@@ -97,12 +97,7 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 	hasOutboxTable := len(outbox) > 0 && isOutbox(outbox[0].Definition) && outbox[0].Definition != rows.Table
 	isRowWaiting := hasOutboxTable && k.Pending.Value == ""
 	if len(n.events) == 0 || isEvent == nil && isRowWaiting {
-		k.Order.Why = fmt.Sprintf("No field of the %d messages held the order's token, a value of its row in %s, or the key of a row that was added with it.", len(messages), rows.Table.Name)
-		if len(messages) == 0 {
-			k.Order.Why = "No message was published."
-		} else if len(n.events) > 0 {
-			k.Order.Why = fmt.Sprintf("Messages named the orders in %s, but none had the id or the payload of a row in %s, and no such row was marked.", n.field.Rule, outbox[0].Definition.Name)
-		}
+		k.Order.Why = s.whyNoEvent(n, rows, outbox, messages)
 		k.ID.Why = "No event of an order was seen."
 		k.Handlers = s.studyOf(rows, nil).Handlers()
 		return k
@@ -135,6 +130,20 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 	})
 	s.findEffects(&k, rows, s.namingBy(n.field, n.column, rows, judged))
 	return k
+}
+
+func (s Seen) whyNoEvent(n naming, rows OrderRows, outbox []Change, messages []Message) string {
+	const unrelated = "Messages named the orders in %s, but none had the id or the payload of a row in %s, %s."
+	if len(messages) == 0 {
+		return "No message was published."
+	}
+	if len(n.events) > 0 {
+		return fmt.Sprintf(unrelated, n.field.Rule, outbox[0].Definition.Name, "and no such row was marked")
+	}
+	if cached, isNamed := s.findNaming(rows, messages); isNamed && len(outbox) > 0 {
+		return fmt.Sprintf(unrelated, cached.field.Rule, outbox[0].Definition.Name, "so they may be entries of a cache")
+	}
+	return fmt.Sprintf("No field of the %d messages held the order's token, a value of its row in %s, or the key of a row that was added with it.", len(messages), rows.Table.Name)
 }
 
 // findNaming finds the field by which the events name their orders. It prefers a field that more events have, and then

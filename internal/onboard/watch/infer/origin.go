@@ -50,11 +50,16 @@ func (s Seen) findOutboxEvents(rows OrderRows, outbox []Change, messages []Messa
 		}
 	}
 	// Nothing ties these messages to the outbox, and handlers explain what the outbox is for.
-	if mayBeUnrelated := s.MayBeCache && len(outbox) > 0 && len(s.Programs) == 0; mayBeUnrelated && s.studyOf(rows, nil).Handlers().AreKnown() {
+	if mayBeUnrelated := s.MayBeCache && len(s.Programs) == 0 && s.isWorkedOff(outbox); mayBeUnrelated && s.studyOf(rows, nil).Handlers().AreKnown() {
 		return naming{}, nil
 	}
 	n, _ = s.findNaming(rows, messages)
 	return n, nil
+}
+
+// isWorkedOff tells an outbox from a table that merely holds documents, such as an audit trail or a record of calls.
+func (s Seen) isWorkedOff(rows []Change) bool {
+	return len(rows) > 0 && (isOutbox(rows[0].Definition) || s.pending(path{outbox: rows}).Value != "")
 }
 
 // withFurtherFields widens a naming to the events that have their order in another field, or name it by its other id.

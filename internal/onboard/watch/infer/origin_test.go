@@ -1,6 +1,9 @@
 package infer
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestOnlyTheOutboxsMessagesAreEvents(t *testing.T) {
 	const audit, converted = `audit|||{"actor":"TOKEN"}`, `shop|||{"number":ROW}`
@@ -25,6 +28,24 @@ func TestOnlyTheOutboxsMessagesAreEvents(t *testing.T) {
 		seen.OrderRule, seen.RelayMessages = c.rule, keep(seen.Messages, func(m Message) bool { return m.Topic == c.relayTopic })
 		if k := seen.Infer(false); k.Order.Value != c.order || k.When.Value != c.when || (k.LeftOut != "") != (c.when != "") {
 			t.Errorf("%s: event.order is %+v and event.when is %+v, want %q and %q", name, k.Order, k.When, c.order, c.when)
+		}
+	}
+}
+
+func TestOnlyAnOutboxMakesACacheOfAListThatNamesTheOrders(t *testing.T) {
+	const effect, document = `INSERT notes order_id[bigint]:ROW`, ` mails id[bigint]:EVENT data[jsonb]:'{"by":"api"}' done[boolean]:`
+	for name, c := range map[string]struct {
+		changes []string
+		order   string
+	}{
+		"an audit trail":     {[]string{orderRow, ",INSERT" + document + "false", effect}, "body:$.number"},
+		"rows that are done": {[]string{orderRow, ",INSERT" + document + "false", effect, "UPDATE" + document + "true"}, ""},
+		"a polled table":     {usualChanges(effect), ""},
+	} {
+		seen := service{changes: c.changes, messages: []string{`list|||{"number":ROW}`}}.watch()
+		seen.MayBeCache, seen.Programs = true, nil
+		if got := seen.Infer(false).Order; got.Value != c.order || strings.Contains(got.Why, "cache") != (c.order == "") {
+			t.Errorf("%s: event.order is %+v, want %q", name, got, c.order)
 		}
 	}
 }
