@@ -21,6 +21,7 @@ func TestRedisIsTheDestinationOrASideService(t *testing.T) {
 	failed := func(step string, attempts ...isolate.Attempt) *Findings {
 		return &Findings{Failure: &diagnosis.Failure{Step: step}, HasReachedDatabase: true, Keys: infer.Keys{Handlers: mailForEachOrder()}, Attempts: attempts}
 	}
+	hook := isolate.Attempt{Host: "hooks", Port: 80, Protocol: "http"}
 	for name, c := range map[string]struct {
 		libraries string
 		starts    []*Findings
@@ -32,6 +33,7 @@ func TestRedisIsTheDestinationOrASideService(t *testing.T) {
 		"a broker is dialed later": {"", []*Findings{spoke(refused), spoke(used, isolate.Attempt{Protocol: "kafka"})}, "kafka"},
 		"no event, and a webhook":  {"", []*Findings{spoke(refused), failed(diagnosis.Event, used, isolate.Attempt{Protocol: "http"})}, "http"},
 		"no event, and handlers":   {"", []*Findings{spoke(refused), failed(diagnosis.Event, used)}, "none"},
+		"a further webhook":        {"", []*Findings{spoke(refused), spoke(used, hook), failed(diagnosis.Event, used), failed(diagnosis.Event, used, hook)}, "http"},
 		"the files name a broker":  {"pika", []*Findings{spoke(refused)}, "rabbitmq"},
 		"that broker is not used":  {"pika", []*Findings{spoke(refused), failed(diagnosis.Event)}, "redis"},
 		"a migration needs it":     {"", []*Findings{spoke(refused), failed(diagnosis.Schema, refused)}, ""},
@@ -39,6 +41,9 @@ func TestRedisIsTheDestinationOrASideService(t *testing.T) {
 		in := preparedInit(t, true, map[string]string{"requirements.txt": c.libraries})
 		for _, f := range c.starts {
 			adapted(t, in, f)
+			if in.destination().IsAbsent && len(in.Draft.Manifest.Destinations) > 0 {
+				t.Errorf("%s: there are further destinations without a first one", name)
+			}
 		}
 		if m := in.Draft.Manifest; m.Broker.Kind != c.kind || (len(m.Services) == 0) != (c.kind == "redis") {
 			t.Errorf("%s: the kind is %q, want %q; the side services are %v", name, m.Broker.Kind, c.kind, m.Services)

@@ -73,6 +73,9 @@ func (in *Init) tryFinalDestination(f *Findings) (why string) {
 		return in.useMockForEvents(a)
 	}
 	kind, why := in.finalDestination(f.Attempts, f)
+	if kind == brokers.None && len(in.Draft.Manifest.Destinations) > 0 {
+		return in.dropFurtherDestinations()
+	}
 	if why != "" {
 		in.triedKinds = append(in.triedKinds, kind)
 		in.setKind(kind, why)

@@ -127,12 +127,16 @@ func (in *Init) adaptDestinations(f *Findings) (why string) {
 	if addr := in.destinationThatMayNeedTLS(f); addr != "" {
 		return in.OfferTLS("The service connected to " + addr + ", which offered no TLS, and sent no message.")
 	}
-	// The events may go only to one of the further ones, which then has to become the first.
-	if m := &in.Draft.Manifest; f.lacksEvents() && !f.IsUnpolled && len(m.Destinations) > 0 {
-		m.Destinations = nil
-		return "No event reached the first destination, so the others are left out."
+	if f.lacksEvents() && !f.IsUnpolled && len(in.Draft.Manifest.Destinations) > 0 {
+		return in.dropFurtherDestinations()
 	}
 	return cmp.Or(in.restoreMocks(f), in.tryCacheAsDestination(f))
+}
+
+// dropFurtherDestinations lets one of them become the first after the next start, because the events may go only there.
+func (in *Init) dropFurtherDestinations() (why string) {
+	in.Draft.Manifest.Destinations = nil
+	return "No event reached the first destination, so the others are left out."
 }
 
 // destinationThatMayNeedTLS returns the address of a further destination that was dialed in vain, or "". A client that requires
