@@ -59,10 +59,27 @@ func (s Seen) Infer(byAnswer bool) (k Keys) {
 	}
 	k = s.inferWithBundles(rows, s.findBundles(rows))
 	// A batch has only one event if the publisher was faster than the orders.
-	if array := arrayOf(k.Order.Value); k.Each.Value == "" && mayBeBatch(array, s.Messages...) && array == arrayOf(k.ID.Value) {
+	array := arrayOf(k.Order.Value)
+	if k.Each.Value != "" || !mayBeBatch(array, s.Messages...) || array != arrayOf(k.ID.Value) {
+		return k
+	}
+	if hasOwnID := k.ID.Value != k.Order.Value; hasOwnID || !s.namesOrderOutside(array, rows) {
 		return s.inferWithBundles(rows, Key{array, "An element of this array held the order and the id of an event, so a message may have several."})
 	}
 	return k
+}
+
+// namesOrderOutside reports whether the whole body is about one order, so that the array is only a detail, such as a mail's recipients.
+func (s Seen) namesOrderOutside(array string, rows OrderRows) bool {
+	isInside := func(f fieldrule.Field) bool { return arrayOf(f.Rule) == array }
+	_, isNamed := s.findNamingAmong(func(m Message) []fieldrule.Field {
+		fields := fieldrule.List(Message{Body: m.Body})
+		if !slices.ContainsFunc(fields, isInside) {
+			return nil
+		}
+		return keep(fields, func(f fieldrule.Field) bool { return f.Rule != "body" && !isInside(f) })
+	}, rows, s.Messages)
+	return isNamed
 }
 
 // mayBeBatch reports whether there is an array, and whether it is another than the arguments of a job, as in Celery and Sidekiq.

@@ -15,3 +15,12 @@ func TestTheOrderIsFoundInTheEnvelopeOfAJob(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRecipientsOfAMailAreNoBatch(t *testing.T) {
+	for body, each := range map[string]string{`{"to":["TOKEN"],"order":ROW}`: "", `{"to":["TOKEN"],"size":1}`: "body:$.to"} {
+		k := service{changes: []string{orderRow}, messages: []string{"mail|||" + body}}.watch().Infer(false)
+		if k.Each.Value != each || k.OrdersWithEvent != 3 {
+			t.Errorf("%s: event.each is %+v, want %q; event.order is %+v", body, k.Each, each, k.Order)
+		}
+	}
+}
