@@ -76,16 +76,20 @@ var plainValuePattern = regexp.MustCompile(`^[\w./:-]+$`)
 
 // constantFields returns the fields that have the same value in all events.
 func constantFields(events []event) []fieldrule.Field {
-	return keep(fieldrule.List(events[0].Message), func(f fieldrule.Field) bool {
-		return all(events, func(e event) bool { return find(f.Rule, e.Message) == f.Value })
-	})
+	fields := fieldrule.List(events[0].Message)
+	for _, e := range events {
+		valueBy := finderIn(e.Message)
+		fields = keep(fields, func(f fieldrule.Field) bool { return valueBy(f.Rule) == f.Value })
+	}
+	return fields
 }
 
 // isSameKind reports whether a message has the same fields as the orders' first events, and the same topic and type.
 func isSameKind(events []event, m fieldrule.Message) bool {
-	first := firstOfEachOrder(events)
-	return all(fieldrule.List(first[0].Message), func(f fieldrule.Field) bool { return find(f.Rule, m) != "" }) &&
+	first, valueBy := firstOfEachOrder(events), finderIn(m)
+	return all(fieldrule.List(first[0].Message), func(f fieldrule.Field) bool { return valueBy(f.Rule) != "" }) &&
 		all(constantFields(first), func(f fieldrule.Field) bool {
-			return f.Rule != "topic" && f.Rule != "key" && !kindNamePattern.MatchString(f.Name) || find(f.Rule, m) == f.Value
+			isKind := f.Rule == "topic" || f.Rule == "key" || kindNamePattern.MatchString(f.Name)
+			return !isKind || valueBy(f.Rule) == f.Value
 		})
 }

@@ -178,17 +178,15 @@ func (s Seen) findNaming(rows OrderRows, messages []fieldrule.Message) (naming, 
 
 func (s Seen) findNamingAmong(fieldsOf func(fieldrule.Message) []fieldrule.Field, rows OrderRows, messages []fieldrule.Message) (naming, bool) {
 	var found []naming
-	mostEvents := 0
+	mostEvents, fields := 0, distinctFields(fieldsOf, messages)
 	for _, column := range slices.Concat(rows.idColumns(), rows.others.columns) {
-		for _, m := range messages {
-			for _, f := range fieldsOf(m) {
-				isKnown := slices.ContainsFunc(found, func(n naming) bool { return n.column == column && n.field.Rule == f.Rule })
-				if isKnown || s.orderNamedBy(rows, column, f.Value) < 0 {
-					continue
-				}
-				n := s.namingBy(f, column, rows, messages)
-				found, mostEvents = append(found, n), max(mostEvents, len(n.events))
+		for _, f := range fields {
+			isKnown := slices.ContainsFunc(found, func(n naming) bool { return n.column == column && n.field.Rule == f.Rule })
+			if isKnown || s.orderNamedBy(rows, column, f.Value) < 0 {
+				continue
 			}
+			n := s.namingBy(f, column, rows, messages)
+			found, mostEvents = append(found, n), max(mostEvents, len(n.events))
 		}
 	}
 	return best(found, func(n naming) []bool {
@@ -199,6 +197,18 @@ func (s Seen) findNamingAmong(fieldsOf func(fieldrule.Message) []fieldrule.Field
 			!strings.Contains(n.field.Rule, "["), name == plainName(n.column) || strings.Contains(name, "order") || strings.Contains(name, "aggregate"),
 		}
 	})
+}
+
+func distinctFields(fieldsOf func(Message) []fieldrule.Field, messages []Message) (fields []fieldrule.Field) {
+	isListed := map[fieldrule.Field]bool{}
+	for _, m := range messages {
+		for _, f := range fieldsOf(m) {
+			if !isListed[f] {
+				fields, isListed[f] = append(fields, f), true
+			}
+		}
+	}
+	return fields
 }
 
 // orderNamedBy returns the index of the order that a value names by the column, or -1.
@@ -225,13 +235,14 @@ var firstIndexPattern = regexp.MustCompile(`^(body:\$.*?)\[\d+\]`)
 
 // findBundles returns the rule for the array of events, if the body is an array or if one message names several orders.
 func (s Seen) findBundles(rows OrderRows) Key {
+	idColumns := rows.idColumns()
 	for _, m := range s.Messages {
 		orderByArray, isBodyBatch := map[string]int{}, mayBeBatch("body:$", m)
-		for _, f := range fieldrule.List(m) {
+		for _, f := range keep(fieldrule.List(m), func(f fieldrule.Field) bool { return arrayOf(f.Rule) != "" }) {
 			array := arrayOf(f.Rule)
-			for _, column := range rows.idColumns() {
+			for _, column := range idColumns {
 				order := s.orderNamedBy(rows, column, f.Value)
-				if array == "" || order < 0 {
+				if order < 0 {
 					continue
 				}
 				other, has := orderByArray[array]

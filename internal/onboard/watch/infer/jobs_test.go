@@ -1,6 +1,11 @@
 package infer
 
-import "testing"
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
 
 func TestTheOrderIsFoundInTheEnvelopeOfAJob(t *testing.T) {
 	for body, want := range map[string][2]string{
@@ -22,5 +27,18 @@ func TestTheRecipientsOfAMailAreNoBatch(t *testing.T) {
 		if k.Each.Value != each || k.OrdersWithEvent != 3 {
 			t.Errorf("%s: event.each is %+v, want %q; event.order is %+v", body, k.Each, each, k.Order)
 		}
+	}
+}
+
+// A job that holds a whole mail has many fields and a long body.
+func BenchmarkInferWithLargeJobs(b *testing.B) {
+	mail := `mail|||{"to":["TOKEN@example.com"],"order":ROW,"html":"` + strings.Repeat(`<td style=\"width: 10px\">\n`, 400) + `"`
+	for i := range 20 {
+		mail += fmt.Sprintf(`,"option%d":true`, i)
+	}
+	seen := service{changes: []string{orderRow}, messages: []string{mail + "}", `log|||{"args":[EVENT]}`, `hooks|||{"args":[EVENT]}`}}.watch()
+	seen.Messages = slices.Repeat(seen.Messages, 3)
+	for b.Loop() {
+		seen.Infer(false)
 	}
 }

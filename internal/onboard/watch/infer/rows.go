@@ -182,13 +182,19 @@ func (s Seen) committed(o OrderRows, idColumn string) Key {
 }
 
 // find returns the value that the rule selects in the message, or an empty string.
-func find(rule string, m fieldrule.Message) string {
-	compiled, err := fieldrule.CompileJoined(rule)
-	if err != nil {
-		return ""
+func find(rule string, m fieldrule.Message) string { return finderIn(m)(rule) }
+
+// finderIn is [find] for many rules. It parses the body only once.
+func finderIn(m fieldrule.Message) func(rule string) string {
+	input := &fieldrule.Input{Message: m}
+	return func(rule string) string {
+		compiled, err := fieldrule.CompileJoined(rule)
+		if err != nil {
+			return ""
+		}
+		value, _ := compiled.FindValue(input) // a missing value is empty
+		return value
 	}
-	value, _ := compiled.FindValue(&fieldrule.Input{Message: m}) // a missing value is empty
-	return value
 }
 
 // hasOneRowEach tells the orders from a table such as their lines.
