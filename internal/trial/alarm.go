@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/trial/alarm"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
@@ -44,6 +45,10 @@ func (t *trial) createAlarmWatcher() {
 // playSegmentForAlarm is [trial.playSegment] for a scenario that may watch the alarm. The faults that last for the workload then
 // go on until the alarm has fired, or its time has passed.
 func (t *trial) playSegmentForAlarm(ctx context.Context, index int, s scenario.Segment) error {
+	if t.watchesAlarm() && t.ledgers.StuckCount > 0 {
+		return &TargetError{Stage: target.StagePending, What: "the schema brings rows that stay pending, and the alarm may fire for those",
+			Mend: "delete them in a further schema file"}
+	}
 	if !t.watchesAlarm() {
 		return t.playSegment(ctx, index, s)
 	}

@@ -53,7 +53,7 @@ func Count(r Record, f manifest.Footprint) (outcomes []Outcome) {
 	t := newTally(r, f)
 	reverted := t.revertedByDuplicate()
 	for _, e := range t.events {
-		if len(f.Of(e.Type)) > 0 {
+		if len(f.Of(e.Type)) > 0 && !e.IsOld {
 			o := t.outcomeOf(e)
 			o.Reverted = reverted[e]
 			outcomes = append(outcomes, o)

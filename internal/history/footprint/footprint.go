@@ -19,6 +19,8 @@ type Record struct {
 	Calls      []Call
 	// OrderTable helps to tell an order's id from other small numbers.
 	OrderTable string
+	// IsOldOrder reports whether an order from before the trial has the name. The function may be nil.
+	IsOldOrder func(name string) bool
 }
 
 // Event is an event without its duplicates.
@@ -30,6 +32,8 @@ type Event struct {
 	IsSuperseded bool
 	// IsOvertaken means that the order has changed while the event waited, so that a correct consumer may do nothing for it.
 	IsOvertaken bool
+	// IsOld means that its order is from before the trial, so that it is not judged.
+	IsOld bool
 	// IsUncommitted is set only for handlers, whose events are the calls. No effect is due for such a call.
 	IsUncommitted bool
 }

@@ -293,3 +293,32 @@ func TestADeclineThatIsReportedIsAnOutcome(t *testing.T) {
 		}
 	}
 }
+
+func TestTheEffectOfAnOldOrderIsNotJudged(t *testing.T) {
+	for steps, want := range map[string]string{
+		"insert notes order_id=1; insert notes order_id=77": "1",
+		"insert notes order_id=1; insert notes quantity=77": "2",
+		"insert notes order_id=77":                          "0",
+		"insert notes n=0; get 77; insert notes n=0":        "1",
+	} {
+		r := recordOf(forOrders(1, "get 1; "+steps)...)
+		r.IsOldOrder = func(name string) bool { return name == "77" }
+		for i := range r.Deliveries {
+			r.Deliveries[i].IsOld = i > 0
+		}
+		if got := describe(Count(r, footprintOf("insert notes"))); got != want {
+			t.Errorf("%s: got %s, want %s", steps, got, want)
+		}
+	}
+}
+
+func TestTheHandlersOfAnOldJobAreNotJudged(t *testing.T) {
+	const handled = "app insert orders ref=o1, insert carts id=j1; get 1; insert done event_id=j1, update stock sku=a n=9; "
+	for second, want := range map[string]string{"insert done event_id=j0": "1", "delete carts id=j0": "1", "insert done event_id=j1": "2", "insert mails message_id=m": "2"} {
+		r := recordOf(forOrders(1, handled+second+", update stock sku=a n=8")...)
+		r.Commits = WithoutOldJobs(r.Commits, "orders")
+		if got := describe(Count(r, footprintOf("adjust stock.n"))); got != want {
+			t.Errorf("%s: got %s, want %s", second, got, want)
+		}
+	}
+}

@@ -267,6 +267,7 @@ func LearnOfHandlers(r Record, isEffect func(manifest.Effect) bool) manifest.Foo
 	learned := keepEffects(withoutNamedLogs(Learn(r)), func(_ string, e manifest.Effect) bool { return isEffect(e) })
 	r.Commits = slices.Clone(r.Commits)
 	GiveToHandlers(r.Commits, r.OrderTable)
+	r.Commits = WithoutOldJobs(r.Commits, r.OrderTable)
 	return keepEffects(learned, newTally(r, learned).confirms)
 }
 

@@ -105,11 +105,27 @@ func (x *index) replay(r Record, onDelivery func(*event), onCommit func(transact
 	}
 	for _, c := range r.outputs() {
 		deliverUntil(c.At)
-		if tx := x.read(c); c.IsOwn {
+		if tx := x.read(c); c.IsOwn && !x.servesOldOrder(tx, r.IsOldOrder) {
 			onCommit(tx)
 		}
 	}
 	deliverUntil(math.MaxInt64)
+}
+
+// servesOldOrder reports whether a transaction names only an order from before the trial. A plain word counts only in a column that is
+// meant for an order, because an old order may be named like a product.
+func (x *index) servesOldOrder(tx transaction, isOld func(string) bool) bool {
+	return isOld != nil && tx.namesNothing() && slices.ContainsFunc(tx.writes, func(w write) bool {
+		return slices.ContainsFunc(w.Row, func(c outboxrow.Column) bool {
+			isOfNewRow := w.Kind == history.ChangeInsert && strings.ContainsFunc(c.Value, unicode.IsDigit) && strings.ContainsFunc(c.Value, unicode.IsLetter)
+			return (isOfNewRow || x.isOrderColumn(w.Definition, c.Name)) && isOld(c.Value)
+		})
+	})
+}
+
+func (x *index) isOrderColumn(t *outboxrow.Table, name string) bool {
+	isOwnKey := strings.EqualFold(t.BareName, x.orderTable) && slices.Contains(t.Key, name)
+	return isOwnKey || x.orderColumn.MatchString(name)
 }
 
 func (x *index) deliver(d Delivery, turn int) *event {
@@ -166,8 +182,7 @@ func (x *index) eventsNamedIn(row outboxrow.Row) (events []*event) {
 
 func (x *index) eventsOfOrdersIn(t *outboxrow.Table, row outboxrow.Row) (events []*event) {
 	for _, c := range row {
-		isOwnKey := strings.EqualFold(t.BareName, x.orderTable) && slices.Contains(t.Key, c.Name)
-		for _, name := range namesIn(c, isOwnKey || x.orderColumn.MatchString(c.Name)) {
+		for _, name := range namesIn(c, x.isOrderColumn(t, c.Name)) {
 			events = union(events, x.eventsByOrderName[name]...)
 		}
 	}

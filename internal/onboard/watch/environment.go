@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -292,7 +293,11 @@ func (in *Init) RisksWithoutIsolation() (risks []string) {
 	}
 	for _, s := range in.Folder.Settings {
 		if _, isSet := in.env()[s.Name]; s.IsLoaded && s.PointsOutside && !isSet && in.appAddressEnv[s.Name].value == "" {
-			risks = append(risks, fmt.Sprintf("%s in %s points to a server that outboxtest does not start: replace it with --env %[1]s=VALUE", s.Name, s.Source))
+			risk := fmt.Sprintf("%s in %s points to a server that outboxtest does not start: replace it with --env %[1]s=VALUE", s.Name, s.Source)
+			if strings.HasPrefix(s.Value, string(brokers.Redis)) {
+				risk += ", or give --broker-kind redis if the events go there"
+			}
+			risks = append(risks, risk)
 		}
 	}
 	return risks

@@ -67,7 +67,7 @@ func fromFile(s hints.Setting, value string) variable {
 // trialValueOf returns the user's own value where that is safe: it stays in its file, and the process can reach nobody with it.
 func (in *Init) trialValueOf(s hints.Setting) string {
 	isSafe := in.Draft.Manifest.Isolate || s.IsPlain()
-	if s.Origin.IsOwn() && isSafe && !s.HasRedisLogin() {
+	if s.Origin.IsOwn() && isSafe {
 		return manifest.Escape(s.Value)
 	}
 	return s.PublicValue()

@@ -17,7 +17,7 @@ func TestTheManifestRefersToTheSettingsAndHasNoneOfTheirValues(t *testing.T) {
 		"map[CACHE:redis://cache]":             {"Procfile": "web: ./api", ".env": "CACHE=redis://:MadeUp@cache"},
 		"map[NAMED_IN_LOG:MadeUp]":             {"Procfile": "web: ./api", "config/dev.env": "NAMED_IN_LOG=MadeUp\nOTHER=1"},
 		"there is no file .env":                {"compose.yaml": api},
-		".env: line 1 is not a valid":          {"Procfile": "web: ./api", ".env": "+MadeUp"},
+		".env: line 3 is not a valid":          {"Procfile": "web: ./api", ".env": "A='1\n2'\nB=\"MadeUp\nC=3\n"},
 	} {
 		in := initIn(t, files)
 		in.Propose()
@@ -27,7 +27,7 @@ func TestTheManifestRefersToTheSettingsAndHasNoneOfTheirValues(t *testing.T) {
 		if got := fmt.Sprint(target.App.Env, err); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
-		if text := fmt.Sprint(string(in.Draft.Render("")), err); strings.Contains(text, "MadeUp") {
+		if text := fmt.Sprint(string(in.Draft.Render("")), err); strings.Contains(text, "MadeUp") || strings.Contains(text, "redis:") {
 			t.Errorf("a value was copied:\n%s", text)
 		}
 	}

@@ -120,7 +120,7 @@ func (u settingsUser) resolve(dir string, f *problemList) {
 			if _, isReplaced := (*u.env)[name]; !isReplaced && !u.isIsolated && ServerIn(name, values[name]) != "" {
 				outward = append(outward, name)
 			}
-			env[name] = Escape(values[name])
+			env[name] = Escape(u.forTrial(name, values[name]))
 		}
 		if len(outward) > 0 {
 			f.add(key, "%s points to your own servers with %s, and the process is not isolated; replace each in env, or list it in except", s.File, strings.Join(outward, ", "))
@@ -130,9 +130,22 @@ func (u settingsUser) resolve(dir string, f *problemList) {
 	*u.settings, *u.env = nil, env
 }
 
+// forTrial removes the login of a Redis, because isolation leads to one that has no password and would refuse any.
+func (u settingsUser) forTrial(name, value string) string {
+	switch {
+	case !u.isIsolated:
+		return value
+	case redisPasswordPattern.MatchString(name):
+		return ""
+	}
+	return redisLoginPattern.ReplaceAllString(value, "$1")
+}
+
 var (
-	addressPattern      = regexp.MustCompile(`(?i)(?:://(?:[^/\s]*@)?(?:tcp\()?|\bhost=|\bserver=|@tcp\()([^/?\s;)]+)|^([\w.-]*[a-z][\w.-]*:\d{2,5}(?:,.*)?|[\d.]{7,}:\d+)$`)
-	hostVariablePattern = regexp.MustCompile(`(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)=[\w.-]*[a-z.][\w.-]*$`)
+	redisPasswordPattern = regexp.MustCompile(`(?i)(REDIS|VALKEY)_PASS(WORD)?$`)
+	redisLoginPattern    = regexp.MustCompile(`^(rediss?://).*@`)
+	addressPattern       = regexp.MustCompile(`(?i)(?:://(?:[^/\s]*@)?(?:tcp\()?|\bhost=|\bserver=|@tcp\()([^/?\s;)]+)|^([\w.-]*[a-z][\w.-]*:\d{2,5}(?:,.*)?|[\d.]{7,}:\d+)$`)
+	hostVariablePattern  = regexp.MustCompile(`(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)=[\w.-]*[a-z.][\w.-]*$`)
 	// ownAddressPattern matches the name of a variable whose address the process does not dial.
 	ownAddressPattern = regexp.MustCompile(`CORS|ORIGIN|ALLOWED|LISTEN|BIND|PASSWORD$|V(IRTUAL_?)?HOST$|^((APP|HTTP|GRPC|SERVER|API)_)?(HOST|ADDR|ADDRESS)$`)
 )

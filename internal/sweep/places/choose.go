@@ -81,10 +81,16 @@ func (f failure) handOverOfProducer(path []eventpath.Step) []eventpath.Step {
 		}
 		return append(marks, sends...)
 	}
-	if claims := ofKind(path, eventpath.Claim); len(claims) > 0 && claims[0].Changes != "" && f.firedBeforePublish() {
+	if claims := ofKind(path, eventpath.Claim); len(claims) > 0 && claims[0].Changes != "" && f.endsBefore(marks[0], sends) {
 		return append(claims[:1], sends...) // the row may be stuck with its claim
 	}
 	return append(sends, marks[0])
+}
+
+// endsBefore reports whether the fault has kept the event from its destination, and the relay from the mark.
+func (f failure) endsBefore(mark eventpath.Step, sends []eventpath.Step) bool {
+	isCutOff := func(s eventpath.Step) bool { return f.fault.Do == faults.Cut && f.hits(s) && !f.isAfterHit(s) }
+	return f.firedBeforePublish() || slices.ContainsFunc(sends, isCutOff) && f.reaction(mark) == nil
 }
 
 // aroundMissingRow returns the first store that the failing trial lacks, and the commit next to it. The hops before that

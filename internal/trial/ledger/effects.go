@@ -87,6 +87,10 @@ func (r *Reader) readTraffic(e history.Event) {
 	if kind != label.KindDeliver && kind != label.KindGet {
 		return
 	}
+	for _, old := range r.Recorder.OldEventsOf(e.Wire) { // without them, their commits would count for another event
+		event := footprint.Event{ID: old.ID, Type: old.Type, OrderNames: []string{old.Order}, IsOld: true}
+		l.byProgram[program] = append(l.byProgram[program], footprint.Delivery{Event: event, At: e.At, EarlierFaults: l.faultCount})
+	}
 	for i, c := range e.Wire.Carried() {
 		batches.deliver(c.EventID)
 		l.byProgram[program] = append(l.byProgram[program], footprint.Delivery{
@@ -106,7 +110,7 @@ func (l *deliveryLog) addCall(e history.Event) {
 func (r *Reader) recordOf(c *ConsumerFootprint) footprint.Record {
 	calls := r.Recorder.CallsOf(c.Program)
 	r.readDeliveries() // they are read last, so that no commit lacks its own
-	return footprint.Record{Deliveries: r.withOrderNames(r.deliveries.byProgram[c.Program]), Commits: c.commits, Calls: calls, OrderTable: r.Commits.OrderTable}
+	return footprint.Record{Deliveries: r.withOrderNames(r.deliveries.byProgram[c.Program]), Commits: c.commits, Calls: calls, OrderTable: r.Commits.OrderTable, IsOldOrder: r.isNameOfOldOrder}
 }
 
 // withOrderNames returns the deliveries with all that the ledgers know of their orders.

@@ -60,7 +60,11 @@ func (r *Reader) countEffectsOfHandlers(ctx context.Context) (rows []effectCount
 	for _, call := range calls {
 		callByID[call.ID] = call.Event
 	}
-	c.outcomes = footprint.Count(footprint.Record{Deliveries: calls, Commits: c.commits, OrderTable: r.Commits.OrderTable}, c.Footprint)
+	commits := c.commits
+	if r.OldRows != nil {
+		commits = footprint.WithoutOldJobs(commits, r.Commits.OrderTable)
+	}
+	c.outcomes = footprint.Count(footprint.Record{Deliveries: calls, Commits: commits, OrderTable: r.Commits.OrderTable, IsOldOrder: r.isNameOfOldOrder}, c.Footprint)
 	for _, name := range r.Handlers.Names {
 		effect, _ := manifest.ParseEffect(r.Handlers.Effects[name]) // the manifest has been checked
 		for _, o := range c.outcomes {

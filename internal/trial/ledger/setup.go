@@ -48,7 +48,7 @@ func (r *Reader) IgnoreEarlierRows(ctx context.Context, isAfterSetup bool) {
 		s.eventIDs[e.EventID] = true
 		s.effectCounts[properties.Effect{EventID: e.EventID, Consumer: e.Consumer}] += e.Count
 	}
-	r.setup, r.Recorder.IsFromSetup = s, r.isFromSetup
+	r.setup, r.Recorder.IsFromSetup, r.Recorder.IsOldRetry = s, r.isFromSetup, r.isOldRetry
 	for _, d := range r.further {
 		d.setup.eventIDs, r.Recorder.At(d.destination).IsFromSetup = map[string]bool{}, d.isFromSetup
 	}
@@ -136,14 +136,21 @@ func (r *Reader) isFromSetup(m manifest.Message) bool {
 
 // isOfOldOrders reports whether a message is only about orders of the dump, as a retry is that comes due during the trial.
 func (r *Reader) isOfOldOrders(m manifest.Message) bool {
-	// Without its delivery, a consumer's commit could be counted for another event.
-	if r.OldRows == nil || r.IsBeforeHistory || len(r.Footprints) > 0 {
+	if r.OldRows == nil || r.IsBeforeHistory {
 		return false
 	}
 	events := r.EventReader.Events(m)
 	return len(events) > 0 && !slices.ContainsFunc(events, func(e manifest.EventReading) bool {
 		return !r.isNameOfOldOrder(e.Order) || len(r.Recorder.OrdersIn(e.Order+" "+string(m.Body))) > 0
 	})
+}
+
+func (r *Reader) isOldRetry(m manifest.Message) bool {
+	if len(r.Footprints) == 0 || !r.isOfOldOrders(m) {
+		return false
+	}
+	exact, _ := r.identify(m)
+	return !r.setup.messages[exact]
 }
 
 func (r *Reader) isNameOfOldOrder(name string) bool {

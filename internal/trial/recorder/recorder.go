@@ -26,6 +26,8 @@ import (
 
 // Recorder holds the history of one trial. It is safe for concurrent use.
 type Recorder struct {
+	// IsOldRetry reports whether a message is a new one about the orders of a dump. The function may be nil.
+	IsOldRetry func(manifest.Message) bool
 	// StartTime is the time on [Recorder.Now] to which the times in the history are relative.
 	StartTime time.Time
 	// Deliveries shares the recorder's mutex, so it always agrees with the history.
@@ -45,13 +47,14 @@ type Recorder struct {
 	compactorMu sync.Mutex
 	compactor   history.Compactor
 
-	mu           sync.Mutex
-	events       []properties.Event
-	wallClock    wallClock
-	changed      chan struct{}
-	nackObserver broker.NackObserver // nil unless the stream has to know of nacks
-	rereads      rereadTracker
-	calls        []call
+	mu              sync.Mutex
+	events          []properties.Event
+	wallClock       wallClock
+	changed         chan struct{}
+	nackObserver    broker.NackObserver // nil unless the stream has to know of nacks
+	rereads         rereadTracker
+	calls           []call
+	oldEventsByWire map[*properties.Wire][]manifest.EventReading
 	// rejections are the calls that a mock has rejected, until a proxy sees that answer.
 	rejections []rejection
 	// typesByWire holds the types of the events that each message carries, if the manifest reads them.
@@ -74,7 +77,7 @@ type Recorder struct {
 func New(reader *manifest.EventReader, orders *manifest.OrderFinder, now func() time.Time) *Recorder {
 	r := &Recorder{StartTime: now(), orderFinder: orders, changed: make(chan struct{}), rereads: rereadTracker{}}
 	r.clock.realNow, r.clock.stepped = now, make(chan struct{})
-	r.typesByWire = map[*properties.Wire][]string{}
+	r.typesByWire, r.oldEventsByWire = map[*properties.Wire][]string{}, map[*properties.Wire][]manifest.EventReading{}
 	r.eventReader, r.further = reader, map[faults.Server]*Destination{}
 	r.fold = outlook.New(r.findOrder)
 	r.Deliveries = newDeliveries(&r.mu)
@@ -226,6 +229,7 @@ func (r *Recorder) Observe(o wire.Observation) {
 		return
 	}
 	w, types := r.toWireEvent(o)
+	oldEvents := r.oldEventsIn(o)
 	// The proxies forward nothing until Observe returns, so the stream learns of a nack before its redelivery.
 	// The stream asks its server at most once in a trial, on a connection that passes no proxy.
 	if m := o.Event.Message; r.nackObserver != nil && label.KindOf(o.Event.Label) == label.KindNack && m != nil && m.Header["requeue"] != nil {
@@ -235,6 +239,9 @@ func (r *Recorder) Observe(o wire.Observation) {
 	defer r.mu.Unlock()
 	if slices.ContainsFunc(types, func(name string) bool { return name != "" }) {
 		r.typesByWire[w] = types
+	}
+	if len(oldEvents) > 0 {
+		r.oldEventsByWire[w] = oldEvents
 	}
 	w.Again = r.rereads.isWorkReadAgain(o)
 	if o.Link.Server.DestinationName() == "" {

@@ -70,10 +70,10 @@ func TestACommandOfAContainerRunsInTheFolder(t *testing.T) {
 
 func TestAProposalHasNoSecret(t *testing.T) {
 	got := describeApp(read(t, map[string]string{
-		"compose.yaml": "services:\n  a: {build: ., env_file: .env, command: 'serve --token hunter2 ${ACCOUNT}'}",
-		".env":         "ACCOUNT=AC-hunter2\nCHAT=https://chat.example/hunter2\nJWT_SECRET=hunter2\nMQ=amqp://a:hunter2@mq\nROUTING_KEY=orders\nTOKEN_TTL=15m",
+		"compose.yaml": "services:\n  a: {build: ., env_file: .env, command: 'serve --token hunter2 ${ACCOUNT} ${BIND}'}",
+		".env":         "ACCOUNT=AC99hunter2\nBIND=127.0.0.1\nCHAT=https://chat.example/AC98hunter2\nJWT_SECRET=hunter2\nMQ=amqp://a:hunter2@mq\nROUTING_KEY=orders\nTOKEN_TTL=15m",
 	}))
-	if strings.Contains(got, "hunter2") || !strings.HasSuffix(got, "ROUTING_KEY=orders | TOKEN_TTL=15m") {
+	if strings.Contains(got, "hunter2") || !strings.Contains(got, " 127.0.0.1 |") || !strings.HasSuffix(got, "ROUTING_KEY=orders | TOKEN_TTL=15m") {
 		t.Error(got)
 	}
 }

@@ -53,7 +53,11 @@ func (st *Study) recordOfHandlers() footprint.Record {
 		}
 	}
 	slices.SortStableFunc(r.Deliveries, func(a, b footprint.Delivery) int { return cmp.Compare(a.At, b.At) })
-	r.Commits = commitsOf(changes, func(c Change) bool { return !isOfRequest[c.Transaction] })
+	r.Commits = footprint.WithoutOldJobs(commitsOf(changes, func(c Change) bool { return !isOfRequest[c.Transaction] }), r.OrderTable)
+	r.IsOldOrder = func(name string) bool { // every sequence has moved on, so a number that no new order has is an old one
+		isNew := func(d footprint.Delivery) bool { return slices.Contains(d.OrderNames, name) }
+		return name != "" && strings.Trim(name, "0123456789") == "" && !slices.ContainsFunc(r.Deliveries, isNew)
+	}
 	return r
 }
 

@@ -33,6 +33,7 @@ func tables() map[string]*Table {
 		"jobs":     {Name: "jobs", Key: []string{"id", "status"}, Unique: []string{"id", "status"}, IsPolled: true},
 		"inbox":    {Name: "inbox", Key: []string{"event"}, Unique: []string{"event"}},
 		"items":    {Name: "items", Key: []string{"id"}, Unique: []string{"id"}},
+		"flags":    {Name: "flags", IsPolled: true},
 		"notes":    {Name: "notes"},
 		"mails":    {Name: "mails", Key: []string{"id"}, Unique: []string{"id"}},
 		"readers":  {Name: "readers", Key: []string{"name"}, Unique: []string{"name"}},
@@ -302,7 +303,7 @@ func TestAnItemIsNotTakenForItsOrder(t *testing.T) {
 
 func TestARowThatAListenerAddsIsNotTheOrder(t *testing.T) {
 	const job, note, mark = "INSERT jobs id[bigint]:ROW ref[text]:'TOKEN'", "INSERT notes ref[text]:'TOKEN'", "UPDATE jobs id[bigint]:ROW ref[text]:'TOKEN' sent[boolean]:true"
-	for want, changes := range map[string][]string{"jobs": {job, mark, note}, "notes": {job, note, mark}} {
+	for want, changes := range map[string][]string{"jobs": {job, mark, note}, "notes": {job, note, mark}, "flags": {"INSERT flags ref[text]:'TOKEN'", note, job, mark}} {
 		if rows, _ := (service{changes: changes}).watch().RowsByToken(); rows.Table.Name != want {
 			t.Errorf("the orders are in %s, want %s", rows.Table.Name, want)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
@@ -113,7 +114,7 @@ func (s Seen) findRows(answerRule string, holds func(Order, outboxrow.Column) bo
 // table, or in a record of idempotency keys.
 func (s Seen) bestRows(found []OrderRows) (OrderRows, bool) {
 	return best(found, func(o OrderRows) []bool {
-		return []bool{!o.rows[0].IsByConsumer, !s.followsMark(o), !o.IsInOutbox(), s.isWithOutboxRow(o.rows[0]), !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(),
+		return []bool{!o.rows[0].IsByConsumer, !s.followsMark(o), !s.mayHoldEvents(o), s.isWithOutboxRow(o.rows[0]), !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(),
 			!o.isListedInAnswer(), slices.Contains(o.Table.Unique, o.Column), o.AnswerRule != "" && slices.Contains(o.Table.Key, o.Column), s.hasOneRowEach(o)}
 	})
 }
@@ -121,10 +122,21 @@ func (s Seen) bestRows(found []OrderRows) (OrderRows, bool) {
 // followsMark reports whether the row came only after its event was taken from an outbox. A lost event would leave no such row.
 func (s Seen) followsMark(o OrderRows) bool {
 	own := o.rows[0]
-	return slices.ContainsFunc(s.Changes, func(c Change) bool {
-		isEarlierMark := c.Kind != outboxrow.Insert && isOutbox(c.Definition) && c.Transaction < own.Transaction
-		return isEarlierMark && !s.isWithOutboxRow(own) && slices.Contains(valuesIn(c.Row), valueOf(own.Row, o.Column))
+	return !s.isWithOutboxRow(own) && slices.ContainsFunc(s.marksOf(o), func(c Change) bool { return c.Transaction < own.Transaction })
+}
+
+// marksOf returns the changes to rows of an outbox that name the first order.
+func (s Seen) marksOf(o OrderRows) []Change {
+	return keep(s.Changes, func(c Change) bool {
+		return c.Kind != outboxrow.Insert && isOutbox(c.Definition) && slices.Contains(valuesIn(c.Row), valueOf(o.rows[0].Row, o.Column))
 	})
+}
+
+// mayHoldEvents is false for a table that is read in the background, as for a cache, while the rows of another are marked.
+func (s Seen) mayHoldEvents(o OrderRows) bool {
+	marks := s.marksOf(o)
+	isOnlyRead := len(marks) > 0 && all(s.Changes, func(c Change) bool { return c.Definition != o.Table || c.Kind == outboxrow.Insert })
+	return o.IsInOutbox() && (!isOnlyRead || eventpath.IsNamedLikeOutbox(o.Table.Name))
 }
 
 func (s Seen) isWithOutboxRow(row Change) bool {

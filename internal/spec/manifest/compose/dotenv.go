@@ -2,7 +2,6 @@ package compose
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -50,10 +49,7 @@ func ReadVariables(path string) (map[string]string, error) {
 	return env, err
 }
 
-var (
-	bracedVariablePattern = regexp.MustCompile(`\$\{(\w+)`)
-	linePattern           = regexp.MustCompile(`\bline \d+`)
-)
+var bracedVariablePattern = regexp.MustCompile(`\$\{(\w+)`)
 
 func addVariables(env map[string]string, path string, lookup dotenv.LookupFn) error {
 	text, err := readText(path)
@@ -71,11 +67,23 @@ func addVariables(env map[string]string, path string, lookup dotenv.LookupFn) er
 	delete(env, "")
 	switch {
 	case err != nil: // its text quotes the line, which may be a secret
-		return fmt.Errorf("%s: %s is not a valid NAME=value; put a value of several lines in quotes", path, cmp.Or(linePattern.FindString(err.Error()), "a line"))
+		return fmt.Errorf("%s: line %d is not a valid NAME=value; check its quotes and each ${...}", path, firstInvalidLine(text, lookup))
 	case room < 0:
 		return fmt.Errorf("%s: its variables repeat each other too often", path)
 	}
 	return nil
+}
+
+// firstInvalidLine returns where the statement begins that cannot be read. The library names the line at which it has given up, or none.
+func firstInvalidLine(text []byte, lookup dotenv.LookupFn) int {
+	const maxLinesOfValue = 200
+	lines, first := strings.SplitAfter(string(text), "\n"), 0
+	for end := 1; end <= min(len(lines), first+maxLinesOfValue); end++ {
+		if _, err := dotenv.UnmarshalWithLookup(strings.Join(lines[first:end], ""), lookup); err == nil {
+			first = end
+		}
+	}
+	return min(first+1, len(lines))
 }
 
 func addRawVariables(env map[string]string, path string, lookup dotenv.LookupFn) error {

@@ -1,0 +1,13 @@
+package sqlfile
+
+import "regexp"
+
+var (
+	dumpWithDataPattern = regexp.MustCompile(`(?s)\n-- (Dumped by pg_dump|Server version).*\n-- (Data for Name: |Dumping data for table )`)
+	dumpEndPattern      = regexp.MustCompile(`\n-- (PostgreSQL database dump complete|Dump completed)`)
+)
+
+// IsCutOff reports whether a dump with data lacks its last comment. It would load without some rows, or without its constraints.
+func IsCutOff(start, end []byte) bool {
+	return dumpWithDataPattern.Match(start) && !dumpEndPattern.Match(end)
+}
