@@ -128,11 +128,23 @@ func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Reco
 		}
 	}
 	s.markOvertaken(r.Deliveries)
+	excuseOldOrders(r.Deliveries)
 	r.Calls, r.Commits = p.Calls, commitsOf(s.changesSeenBy(p), func(c Change) bool { return isBy(c, p) })
 	for i, ofHost := range commitsOf(s.changesSeenBy(p), func(c Change) bool { return c.Program == p.Host }) {
 		r.Commits[i].IsOfHost = ofHost.IsOwn
 	}
 	return r
+}
+
+// excuseOldOrders lets the events of new orders decide what their type causes. A consumer may have applied those of a dump already.
+func excuseOldOrders(deliveries []footprint.Delivery) {
+	hasNewRow := func(d footprint.Delivery) bool { return len(d.OrderNames) > 1 }
+	ofNewOrders := keep(deliveries, hasNewRow)
+	for i, d := range deliveries {
+		if !hasNewRow(d) && slices.ContainsFunc(ofNewOrders, func(other footprint.Delivery) bool { return other.Type == d.Type }) {
+			deliveries[i].IsOvertaken = true
+		}
+	}
 }
 
 func commitsOf(changes []Change, isOwn func(Change) bool) (commits []footprint.Commit) {

@@ -62,3 +62,14 @@ func TestAnIdThatTheClientAddsIsNotTheEvents(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheEventOfAnOldOrderMayLackTheEffect(t *testing.T) {
+	for order, want := range map[string]bool{"old": true, "o1": false} {
+		seen := service{changes: usualChanges(`INSERT tickets event[bigint]:EVENT`), messages: []string{plainEvent}}.watch()
+		ignored := Message{Topic: "shop", Header: map[string][]string{"Event-Id": {"7"}}, Body: []byte(`{"order":"` + order + `"}`)}
+		seen.Programs[0].Deliveries = append([]Delivery{{Message: ignored}}, seen.Programs[0].Deliveries...)
+		if got := seen.Infer(false).EffectsByProgram["consumer"]; got.AreKnown() != want {
+			t.Errorf("%s: %+v", order, got)
+		}
+	}
+}
