@@ -46,8 +46,12 @@ func (s Seen) RowsByToken() (OrderRows, bool) {
 func (s Seen) RowsByAnswer() (OrderRows, bool) {
 	var found []OrderRows
 	for _, rule := range answerRules(s.Orders[0]) {
+		valueByToken := map[string]string{}
+		for _, o := range s.Orders {
+			valueByToken[o.Token] = find(rule, o.Answer)
+		}
 		found = append(found, s.findRows(rule, func(o Order, c outboxrow.Column) bool {
-			return canBeID(c) && c.Value == find(rule, o.Answer)
+			return c.Value == valueByToken[o.Token] && canBeID(c)
 		})...)
 	}
 	// An answer also repeats values of the request, so only a column that the database keeps unique is the row's id.
