@@ -30,10 +30,12 @@ func (w *watcher) provokeDuplicate(ctx context.Context) (messages []infer.Messag
 		return nil, err
 	}
 	w.placeOrder(ctx) // the kill may come before the answer
+	// An app that works off no outbox may connect to its database only for the next request.
+	mayWaitForRequest := w.live.Publisher == faults.App && w.found.Pending.Value == "" && likelyPoll == 0
 	patience := 2*max(min(likelyPoll, eventPatience), w.found.Delay) + 3*quietTime
 	if err := w.awaitRelay(ctx, patience+publisher.ReadyTimeout, func() bool { return len(w.traffic.published()) == len(earlier) }, func() (bool, error) {
 		isBack := slices.ContainsFunc(w.live.History(), func(e properties.Event) bool { return e.Fault != nil && e.Fault.What == history.FaultHealed })
-		isAtWork := w.Target.Relay.Every > 0 || publisher.IsConnected(faults.Postgres)
+		isAtWork := w.Target.Relay.Every > 0 || mayWaitForRequest || publisher.IsConnected(faults.Postgres)
 		return isBack && publisher.Status().IsStartupOver && isAtWork, nil
 	}); err != nil {
 		return nil, err
