@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/properties"
@@ -132,6 +133,16 @@ func withLedger(name string, change func(*properties.Ledger)) func([]properties.
 
 var noLog = withLedger(properties.LedgerLog, func(l *properties.Ledger) { l.Log = nil })
 
+func consumeInApp(h []properties.Event, _ *Facts) []properties.Event {
+	h[0].Trial.Guests = []history.Guest{{Program: "consumer", Host: "app"}}
+	for _, e := range h {
+		if onLink("consumer.0/broker")(e) {
+			e.Wire.Link, e.Wire.Guest = "app.0/broker", "consumer"
+		}
+	}
+	return h
+}
+
 var cases = []struct {
 	name string
 	vary func([]properties.Event, *Facts) []properties.Event
@@ -140,6 +151,10 @@ var cases = []struct {
 	says []string
 }{
 	{"a sound one", nil, "", nil},
+	{"a consumer in the app", consumeInApp, "", nil},
+	{"a consumer in the app that never subscribes", func(h []properties.Event, f *Facts) []properties.Event {
+		return consumeInApp(without(h, onLink("consumer.0/broker")), f)
+	}, Links, []string{"nothing passed between the consumer and its proxy to the broker"}},
 	{"an error of the app", func(h []properties.Event, f *Facts) []properties.Event {
 		f.Failures = []Failure{{Step: App, What: "app.0 does not start", Fix: "check app.start"}}
 		return h[:2]

@@ -36,8 +36,13 @@ func (t traffic) links() []string { return slices.Sorted(maps.Keys(t)) }
 
 // eventsBetween returns the events on the links from all instances of a role to a server, link after link.
 func (t traffic) eventsBetween(role faults.Role, server faults.Server) (events []*history.Wire) {
-	for _, link := range slices.DeleteFunc(t.links(), func(link string) bool { return !history.IsLinkBetween(link, role, server) }) {
-		events = append(events, t[link]...)
+	for _, link := range t.links() {
+		isOwn := history.IsLinkBetween(link, role, server)
+		for _, w := range t[link] {
+			if isOwn || w.Guest != "" && history.PassesBetween(w, role, server) { // a guest uses the links of its host
+				events = append(events, w)
+			}
+		}
 	}
 	return events
 }
