@@ -38,6 +38,9 @@ func newPublisherChecks(t *orderTrace) publisherChecks {
 		return own && !r.Adds() && holdsEvent(r.Table)
 	}
 	for _, c := range t.view.Commits() {
+		if len(t.view.Probes) > 0 && c.At > t.view.Probes[0].At { // the moved time lets a cleanup delete the rows of a dump
+			ownsDeletedRows = false
+		}
 		if c.At > t.orderCommit.At && c.CommittedBy.ArrivedFrom(p.role) && slices.ContainsFunc(c.Changes(), updatesRow) {
 			p.outboxRowUpdates, p.lastUpdate = append(p.outboxRowUpdates, c), c
 		}

@@ -380,13 +380,14 @@ func (r *Reader) CountsPending() bool {
 	return r.PendingQuery != "" && (r.StuckCount == 0 || r.IsBeforeHistory)
 }
 
-// PendingCount runs the manifest's `pending` query. The result is nil unless [Reader.CountsPending].
+// PendingCount runs the manifest's `pending` query. The result is nil unless [Reader.CountsPending], or the final
+// reading finds more rows than can be old ones.
 func (r *Reader) PendingCount(ctx context.Context) (*int64, error) {
-	if !r.CountsPending() {
+	if r.PendingQuery == "" || !r.CountsPending() && !r.isFinalReading() {
 		return nil, nil
 	}
 	db := r.DB
-	if !r.IsBeforeHistory {
+	if !r.IsBeforeHistory && r.StuckCount == 0 {
 		db = r.OldRows.Hide(db)
 	}
 	value, err := database.QueryValue(ctx, db, r.PendingQuery)
@@ -396,6 +397,9 @@ func (r *Reader) PendingCount(ctx context.Context) (*int64, error) {
 	n, ok := database.Count(value)
 	if !ok {
 		return nil, r.Notes.CollectErrorInDryRun(&target.TargetError{Stage: target.StagePending, What: fmt.Sprintf("the pending query returns %v, not a number", value)})
+	}
+	if n <= r.StuckCount && !r.CountsPending() {
+		return nil, nil
 	}
 	return new(max(0, n-r.StuckCount)), nil
 }
