@@ -294,8 +294,8 @@ func (in *Init) RisksWithoutIsolation() (risks []string) {
 	for _, s := range in.Folder.Settings {
 		if _, isSet := in.env()[s.Name]; s.IsLoaded && s.PointsOutside && !isSet && in.appAddressEnv[s.Name].value == "" {
 			risk := fmt.Sprintf("%s in %s points to a server that outboxtest does not start: replace it with --env %[1]s=VALUE", s.Name, s.Source)
-			if strings.HasPrefix(s.Value, string(brokers.Redis)) {
-				risk += ", or give --broker-kind redis if the events go there"
+			if d, ok := brokers.Find(func(d brokers.Descriptor) bool { return d.MayBeCache && strings.HasPrefix(s.Value, string(d.Kind)) }); ok {
+				risk += fmt.Sprintf(", or give --broker-kind %s if the events go there", d.Kind)
 			}
 			risks = append(risks, risk)
 		}

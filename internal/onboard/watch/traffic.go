@@ -186,3 +186,11 @@ func (t *traffic) published() (list []publish) {
 	t.withLock(func() { list = slices.Clone(t.messages) })
 	return list
 }
+
+// hasDelivery reports whether the app or the relay has taken a message. Nobody takes the entries of a cache.
+func (t *traffic) hasDelivery() (has bool) {
+	t.withLock(func() {
+		has = len(t.deliveriesByProgram[manifest.RoleApp])+len(t.deliveriesByProgram[manifest.RoleRelay]) > 0
+	})
+	return has
+}

@@ -1,6 +1,10 @@
 package watch
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+)
 
 func TestOnlyTheCodeOfAnErrorShowsAMissingTable(t *testing.T) {
 	for text, want := range map[string]bool{
@@ -11,6 +15,15 @@ func TestOnlyTheCodeOfAnErrorShowsAMissingTable(t *testing.T) {
 		var seen traffic
 		if seen.noteError(text); (seen.missingTableError != "") != want {
 			t.Errorf("%s: want a missing table to be %v", text, want)
+		}
+	}
+}
+
+func TestOnlyTheServicesOwnDeliveryShowsAQueue(t *testing.T) {
+	for program, want := range map[string]bool{"app": true, "consumer": false} {
+		seen := traffic{deliveriesByProgram: map[string][]infer.Delivery{program: {{}}}}
+		if seen.hasDelivery() != want {
+			t.Errorf("%s: want %t", program, want)
 		}
 	}
 }
