@@ -104,7 +104,8 @@ see. docs/guides/init.md has the details.`,
 
 var notInNamePattern = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 
-func (c *initCommand) run(cmd *cobra.Command, args []string) (verdict properties.Verdict, err error) {
+func (c *initCommand) run(cmd *cobra.Command, _ []string) (verdict properties.Verdict, err error) {
+	var args []string
 	args, c.recordOptions.Command = splitInitArgs(cmd)
 	if err := c.checkRecordFlags(cmd); err != nil {
 		return "", err

@@ -17,9 +17,10 @@ import (
 // This file finds out what the other processes of the compose file and the Procfile do. Each is tried on a copy of the draft,
 // so that one which does not work changes nothing.
 
+const notStartedKey draft.Key = "not-started"
+
 const (
-	notStartedKey  draft.Key = "not-started"
-	noSubscription           = "it subscribed to nothing"
+	noSubscription = "it subscribed to nothing"
 	// maxTriedProcesses and maxStartsForProcess limit the time for a folder with many services.
 	maxTriedProcesses, maxStartsForProcess = 8, 6
 )

@@ -46,15 +46,10 @@ func (f *flows) note(format string, args ...any) {
 
 // connect keeps the writes and the reads that they need, and puts templates into them.
 func (f *flows) connect(calls []*call) {
-	const maxReadSources = 50 // a small number is in many answers
 	f.calls, f.sourcesByValue, f.firstSenderByValue, f.originalByName = calls, map[string][]source{}, map[string]int{}, map[string]string{}
 	originalByKind := map[string]*call{}
 	for i, c := range calls {
-		for _, field := range fieldsOf(c.answer()) {
-			if !c.isRead() || len(f.sourcesByValue[field.Value]) < maxReadSources {
-				f.sourcesByValue[field.Value] = append(f.sourcesByValue[field.Value], source{field, i})
-			}
-		}
+		f.addSources(i, c)
 		if c.isRead() {
 			continue
 		}
@@ -72,6 +67,15 @@ func (f *flows) connect(calls []*call) {
 	for i, c := range calls {
 		if !c.isRead() && c.original == nil {
 			f.keep(i)
+		}
+	}
+}
+
+func (f *flows) addSources(i int, c *call) {
+	const maxReadSources = 50 // a small number is in many answers
+	for _, field := range fieldsOf(c.answer()) {
+		if !c.isRead() || len(f.sourcesByValue[field.Value]) < maxReadSources {
+			f.sourcesByValue[field.Value] = append(f.sourcesByValue[field.Value], source{field, i})
 		}
 	}
 }
