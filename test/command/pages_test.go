@@ -28,9 +28,9 @@ func TestTheCommandsOfThePagesParse(t *testing.T) {
 	})
 }
 
-// TestTheTutorial executes the tutorial's init, and so also covers the README's.
+// TestTheTutorial executes the tutorial's init, and so also covers the README's command for the shop.
 func TestTheREADMEHasTheInitOfTheTutorial(t *testing.T) {
-	line := regexp.MustCompile(`outboxtest init .*\n`).FindString(textOf(t, "../../README.md"))
+	line := regexp.MustCompile(`outboxtest init --start .*\n`).FindString(textOf(t, "../../README.md"))
 	if line == "" || !strings.Contains(textOf(t, tutorial), "$ "+line) {
 		t.Errorf("the tutorial lacks the README's command %q", line)
 	}
@@ -104,6 +104,9 @@ func parses(t *testing.T, line string) {
 	}
 	// With --help, the command parses its flags and does nothing else.
 	rest := words[1:]
+	if end := slices.Index(rest, "--"); end >= 0 { // the user's own command follows
+		rest = rest[:end]
+	}
 	if out, err := command(t, append(rest, "--help")...).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", line, err, out)
 	}
