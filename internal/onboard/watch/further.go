@@ -110,6 +110,7 @@ func mayBeFurtherDestination(a isolate.Attempt) bool {
 // adaptDestinations is the part of [Init.adapt] for the further destinations.
 func (in *Init) adaptDestinations(f *Findings) (why string) {
 	var reasons []string
+	in.retryDroppedDestinations(f)
 	for _, a := range in.furtherAttempts(f.Attempts) {
 		switch hasPlacedOrders := f.Failure == nil || f.mayLackFurtherDestination(); {
 		case isHTTPS(a) && hasPlacedOrders: // only the next start can show what it speaks
@@ -135,8 +136,21 @@ func (in *Init) adaptDestinations(f *Findings) (why string) {
 
 // dropFurtherDestinations lets one of them become the first after the next start, because the events may go only there.
 func (in *Init) dropFurtherDestinations() (why string) {
+	for _, d := range in.Draft.Manifest.Destinations {
+		in.droppedAddrs = append(in.droppedAddrs, cmp.Or(d.Answer.Service, d.Address))
+	}
 	in.Draft.Manifest.Destinations = nil
 	return "No event reached the first destination, so the others are left out."
+}
+
+// retryDroppedDestinations makes them untried once the first destination works. Otherwise init would learn what a process does when
+// its call is refused. It does so only once, because they may be what has kept the events away.
+func (in *Init) retryDroppedDestinations(f *Findings) {
+	hasEvents := f.OrdersWithEvent > 0 || f.hasConsumerFailedAtWork
+	if hasEvents && len(in.droppedAddrs) > 0 && !in.hasRetriedDropped {
+		in.triedAddrs = slices.DeleteFunc(slices.Clone(in.triedAddrs), func(addr string) bool { return slices.Contains(in.droppedAddrs, addr) })
+		in.hasRetriedDropped = true
+	}
 }
 
 // destinationThatMayNeedTLS returns the address of a further destination that was dialed in vain, or "". A client that requires

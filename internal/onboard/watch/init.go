@@ -67,6 +67,9 @@ type Init struct {
 	triedKinds []brokers.Kind
 	// triedAddrs are the addresses and the mocks that init has given a further destination, and triedMocks those that it made the first.
 	triedAddrs, triedMocks []string
+	// droppedAddrs are those of triedAddrs that have lost their destination, because no event had reached the first.
+	droppedAddrs      []string
+	hasRetriedDropped bool
 	// isTLSOnTrial means that TLS is offered only because a further destination may need it.
 	isTLSOnTrial bool
 
