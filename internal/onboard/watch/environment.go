@@ -104,12 +104,12 @@ func (in *Init) keysFor(key, program string, variables map[string]variable, comm
 		variables["JAVA_TOOL_OPTIONS"] = variable{value: "-XX:TieredStopAtLevel=1", why: "Each trial starts the JVM again, and with this flag a start takes about half the processor time."}
 	}
 	p, _ := in.processOf(program)
-	if program == manifest.RoleApp && !p.IsDeployed && !in.isGiven[EnvFile.Key()] {
+	if program == manifest.RoleApp && !p.IsDeployed {
 		p = in.Folder.Dotenv
 	} else if !p.IsDeployed {
 		p = hints.Proposal{}
 	}
-	return in.referToFiles(key, variables, originsOf(p, in.settingsOf(program)))
+	return in.referToFiles(key, variables, in.originsOf(p, in.settingsOf(program)))
 }
 
 var jvmSettingPattern = regexp.MustCompile(`\bJAVA_TOOL_OPTIONS=|-XX:TieredStopAtLevel=|-XX:[+-]TieredCompilation|-Xint\b`)

@@ -204,7 +204,7 @@ func matchCommand(candidates []hints.Proposal, command []string) (_ hints.Propos
 
 // settingsOf returns what the files set for the program with this key. A later setting replaces an earlier one.
 func (in *Init) settingsOf(key string) []hints.Setting {
-	return slices.Concat(in.proposedSettingsOf(key), in.givenSettings)
+	return in.withGivenSettings(in.proposedSettingsOf(key))
 }
 
 func (in *Init) proposedSettingsOf(key string) []hints.Setting {
@@ -220,8 +220,6 @@ func (in *Init) proposedSettingsOf(key string) []hints.Setting {
 		return slices.Concat(in.Folder.Example, in.Folder.Dotenv.Settings, p.Settings)
 	case isWhole:
 		return p.Settings
-	case in.isGiven[EnvFile.Key()]:
-		return nil
 	}
 	// Without isolation a secret would get a stand-in, and that would hide the value which the service loads by itself.
 	return slices.DeleteFunc(slices.Clone(in.Folder.Dotenv.Settings), func(s hints.Setting) bool { return !in.Draft.Manifest.Isolate && !s.IsPlain() })

@@ -43,16 +43,21 @@ func (in *Init) referToFiles(key string, variables map[string]variable, whole []
 	return list, env
 }
 
-// originsOf returns the files of the settings and of a process, the general ones first.
-func originsOf(p hints.Proposal, settings []hints.Setting) []hints.Origin {
-	origins := slices.Clone(p.Origins)
+// originsOf returns the files of the settings and of a process, the general ones first, and those of --env-file last.
+func (in *Init) originsOf(p hints.Proposal, settings []hints.Setting) []hints.Origin {
+	origins := slices.DeleteFunc(slices.Clone(p.Origins), in.isReplaced)
 	for _, s := range settings {
 		if s.Origin.File != "" && !slices.Contains(origins, s.Origin) {
 			origins = append(origins, s.Origin)
 		}
 	}
 	rank := func(o hints.Origin) int { return slices.Index([]bool{o.IsExample, o.Service == "", true}, true) }
-	slices.SortStableFunc(origins, func(a, b hints.Origin) int { return cmp.Or(rank(a)-rank(b), len(a.File)-len(b.File)) })
+	givenAt := func(o hints.Origin) int {
+		return slices.IndexFunc(in.givenSettings, func(s hints.Setting) bool { return s.Origin == o })
+	}
+	slices.SortStableFunc(origins, func(a, b hints.Origin) int {
+		return cmp.Or(givenAt(a)-givenAt(b), rank(a)-rank(b), len(a.File)-len(b.File))
+	})
 	return origins
 }
 
@@ -81,6 +86,17 @@ func (in *Init) namesIn(o hints.Origin) []string {
 		}
 	}
 	return names
+}
+
+// isReplaced reports whether --env-file takes the place of a file.
+func (in *Init) isReplaced(o hints.Origin) bool {
+	isDotenv := o.IsExample || slices.Contains([]string{compose.Dotenv, compose.Dotenv + ".local"}, path.Base(o.File))
+	return in.isGiven[EnvFile.Key()] && o.Service == "" && isDotenv
+}
+
+func (in *Init) withGivenSettings(proposed []hints.Setting) []hints.Setting {
+	kept := slices.DeleteFunc(slices.Clone(proposed), func(s hints.Setting) bool { return in.isReplaced(s.Origin) })
+	return append(kept, in.givenSettings...)
 }
 
 func (in *Init) addEnvFile(name string) error {

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -38,6 +39,30 @@ func TestAServiceOfAnotherProfileIsNotStarted(t *testing.T) {
 		in := initIn(t, map[string]string{".env": profiles, "compose.yaml": "services: {api: {build: ., command: a}, relay: {build: ., command: b, profiles: [batch]}}"})
 		if in.Propose(); len(in.Draft.Manifest.Relay.Start) != want {
 			t.Errorf("with %q the relay is %v", profiles, in.Draft.Manifest.Relay.Start)
+		}
+	}
+}
+
+func TestAGivenFileOfVariablesReplacesDotenv(t *testing.T) {
+	for _, c := range []struct{ start, files, want string }{
+		{"./mine", "", "map[MODE:dotenv OLD:1]"},
+		{"./mine", "./config/a.vars", "map[A:1 MODE:a]"},
+		{"./mine", "config/a.vars b.vars", "map[A:1 MODE:b]"},
+		{"./mine", "b.vars config/a.vars", "map[A:1 MODE:a]"},
+		{"./api", "", "map[MODE:dotenv OLD:1]"},
+		{"./api", "b.vars", "map[MODE:b]"},
+	} {
+		in := initIn(t, map[string]string{"Procfile": "web: ./api", ".env": "MODE=dotenv\nOLD=1", "config/a.vars": "MODE=a\nA=1", "b.vars": "MODE=b"})
+		err := in.Set(Start, c.start)
+		for file := range strings.FieldsSeq(c.files) {
+			err = errors.Join(err, in.Set(EnvFile, file))
+		}
+		if in.Prepare(true); err != nil {
+			t.Fatal(err)
+		}
+		in.addExampleVariables() // as after a failed start
+		if target, err := in.Target(); err != nil || fmt.Sprint(target.App.Env) != c.want {
+			t.Errorf("%s with %q gets %v (%v), want %s", c.start, c.files, target.App.Env, err, c.want)
 		}
 	}
 }

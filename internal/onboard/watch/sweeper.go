@@ -57,10 +57,10 @@ func (in *Init) applySweepers() {
 	host.Beside = nil
 	for i, p := range in.sweepers {
 		c, env := manifest.Command{Run: p.Command, Dir: p.Dir}, map[string]variable{}
-		settings := slices.Concat(p.Settings, in.givenSettings)
+		settings := in.withGivenSettings(p.Settings)
 		in.addFromFiles(env, settings)
 		maps.Copy(env, in.givenEnvByKey[""])
-		c.Settings, c.Env = in.referToFiles(fmt.Sprintf("%s.beside[%d]", key, i), env, originsOf(p, settings))
+		c.Settings, c.Env = in.referToFiles(fmt.Sprintf("%s.beside[%d]", key, i), env, in.originsOf(p, settings))
 		host.Beside = append(host.Beside, c)
 		in.addBuilds(p.Build)
 		in.Draft.Note(draft.Key(key+".beside"), "These processes looked for work in a table of the orders, so they may repair what a crash leaves behind.")
