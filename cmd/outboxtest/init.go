@@ -48,6 +48,7 @@ type initCommand struct {
 	// awaitsAcceptance means that only --yes is missing, so that the flags for the missing keys would be wrong advice.
 	awaitsAcceptance bool
 	service          *watch.Init
+	attempts         *attemptPrinter
 	terminal         *dialogue.Terminal // nil if nobody can answer questions
 }
 
@@ -127,7 +128,9 @@ func (c *initCommand) run(cmd *cobra.Command, _ []string) (verdict properties.Ve
 	if c.service, err = watch.NewInit(ctx, folder, name); err != nil {
 		return "", exit.BadInput("%v", err)
 	}
-	c.service.Ask, c.service.Tell = c.ask, func(label, text string) { c.linePrinter.printLabeledLine(label, "%s", text) }
+	c.attempts = &attemptPrinter{printLine: func(label, text string) { c.linePrinter.printLabeledLine(label, "%s", text) }}
+	c.attempts.isVerbose = c.serverFlags.verbose || c.records // a user who sends requests has to know of each restart
+	c.service.Ask, c.service.Tell = c.askAfterStart, c.attempts.tell
 	c.maskSecretsFromNowOn()
 	if c.offersTLS {
 		c.service.OfferTLS("You have given --tls.")
@@ -177,6 +180,30 @@ func (c *initCommand) startServersAndWatch(ctx context.Context, o harness.Option
 	return verdict, err
 }
 
+// askAfterStart first shows what has led to the question.
+func (c *initCommand) askAfterStart(ctx context.Context, part watch.Part) error {
+	if c.terminal != nil {
+		c.attempts.printAttempts()
+	}
+	return c.ask(ctx, part)
+}
+
+// printStarts says what the service has needed, or else why it does not work. The findings are nil after an error.
+func (c *initCommand) printStarts(found *watch.Findings) {
+	switch {
+	case found != nil && found.Failure != nil:
+		c.attempts.end(found.Failure.What)
+		c.attempts.printAttempts()
+	case found == nil, found.WasStopped, found.Committed.Why == "":
+		c.attempts.printAttempts()
+	default:
+		c.attempts.end("")
+		for _, line := range c.service.Supplied() {
+			c.attempts.tell(line.Label, line.Text)
+		}
+	}
+}
+
 // askForMissing asks for each of the parts that the manifest still lacks.
 func (c *initCommand) askForMissing(ctx context.Context, parts ...watch.Part) error {
 	for _, part := range parts {
@@ -218,6 +245,7 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 	}
 	c.linePrinter.printLineToPaste("test", c.serverFlags.nextCommand("run", path, "--quick", "--stop-at-first"))
 	o.Quick, o.StopAtFirst = true, true // the proof of each further violation may take minutes, and the verdict is known
+	session.Of(session.Handle(*s)).UseSchemaByApp(target, found.SchemaByApp)
 	run := runCommand{app: c.app}
 	verdict, err := run.runAndReport(ctx, target, o, func(use func(*harness.Session) error) error { return use(s) })
 	if err == nil {
@@ -246,7 +274,7 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 		return nil, err
 	}
 	found, err := c.recordAndWatch(ctx, s)
-	if err != nil {
+	if c.printStarts(found); err != nil {
 		return nil, err
 	}
 	if refused := isolate.DescribeRefused("the service", found.Attempts, c.service.Database().Dialect, brokers.Of(c.service.Draft.Manifest.Broker.Kind).Kind); refused != "" {

@@ -127,6 +127,8 @@ func (in *Init) takeBroker(f *Findings) string {
 	return strings.Join(why, " ")
 }
 
+const noteOnProposedSchema = "The service did not create its tables. This comes from %s."
+
 // tryNextSchema takes the next way to create the tables that the folder suggests, or asks the user. Without isolation
 // it runs no command that the user has not named, because that command might migrate the user's own database.
 func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err error) {
@@ -134,7 +136,7 @@ func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err
 		next := in.untriedSchemas[0]
 		if in.untriedSchemas = in.untriedSchemas[1:]; len(next.Schema.Run) == 0 || in.Draft.Manifest.Isolate {
 			in.useSchema(next)
-			in.Draft.Note(Schema.Key(), "The service did not create its tables. This comes from %s.", next.Source)
+			in.Draft.Note(Schema.Key(), noteOnProposedSchema, next.Source)
 			return fmt.Sprintf("The service lacks its tables, which %s may create.", describeCreator(next)), nil
 		}
 	}

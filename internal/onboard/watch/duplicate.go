@@ -2,7 +2,9 @@ package watch
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
@@ -11,6 +13,35 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 )
+
+// provokeDuplicateIfNeeded spares the service a second start if that could show nothing new.
+func (w *watcher) provokeDuplicateIfNeeded(ctx context.Context, seen infer.Seen) ([]infer.Message, error) {
+	isAlone := len(w.consumers())+len(w.Target.Destinations) == 0
+	if isAlone && seen.Infer(w.found.Place.ID != "").IsIDStored {
+		if hasRun, err := w.runSlowTimers(ctx); hasRun || err != nil {
+			return nil, err
+		}
+	}
+	w.OnProgress(fmt.Sprintf("killing the %s after a publish, to see which value stays the same in the duplicate", w.live.Publisher))
+	return w.provokeDuplicate(ctx)
+}
+
+// runSlowTimers lets a worker that seldom polls dial its destination, as it would after a restart. It reports whether the clock
+// could skip that far.
+func (w *watcher) runSlowTimers(ctx context.Context) (bool, error) {
+	const step, maxBusyLooks = 5 * time.Second, 5
+	end := w.live.Elapsed() + eventPatience
+	for busyLooks := 0; w.live.Elapsed() < end; {
+		hasSkipped, err := w.skipOnceIdle(ctx, step)
+		if busyLooks++; hasSkipped {
+			busyLooks = 0
+		}
+		if err != nil || busyLooks == maxBusyLooks {
+			return false, err
+		}
+	}
+	return true, nil
+}
 
 // provokeDuplicate places one more order, and kills the publisher when the broker has the event. It returns that
 // message and the later ones.

@@ -41,6 +41,9 @@ type Findings struct {
 	HasCreatedTables, LacksTables bool
 	HasReachedDatabase            bool
 	MissingTableError             string
+	mayManageTables               bool
+	// SchemaByApp is what the app has created at its start. It is nil if a run has to start the app for that.
+	SchemaByApp *target.SharedSchema
 	// IsUnpolled means that the orders were committed, no event came, and nothing polled a table.
 	IsUnpolled   bool
 	Attempts     []isolate.Attempt

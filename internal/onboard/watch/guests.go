@@ -22,7 +22,7 @@ func (in *Init) findGuests(ctx context.Context, start starter, found *Findings) 
 	for _, host := range hosts {
 		why := "the manifest has one consumer without a name; write it as --consumer NAME:COMMAND"
 		if in.Draft.Manifest.Consumer == nil {
-			in.Tell("again", fmt.Sprintf("The %s also receives the events, so it may be a consumer.", host))
+			in.Tell(LabelRetry, fmt.Sprintf("The %s also receives the events, so it may be a consumer.", host))
 			next := in.fork()
 			next.useAsGuest(host, len(hosts) > 1, found)
 			found, why = in.adoptUnlessWorse(ctx, start, next, found)

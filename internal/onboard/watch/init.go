@@ -81,6 +81,7 @@ type Init struct {
 	sweepers                     []hints.Proposal
 	// usesExample means that the user's own commands get the variables of .env.example too.
 	usesExample      bool
+	presumed         presumed
 	failedStartCount int
 	firstFailure     failedStart
 
@@ -136,14 +137,21 @@ func (in *Init) Prepare(isolates bool) {
 // Watch starts the service until it has seen an order become an event, or has nothing more to try. It puts what it saw
 // into the draft. The error is [targets.Problems] if what the user gave makes no valid manifest.
 func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error) {
-	return in.watchWith(ctx, func(ctx context.Context, o Options) (*Findings, error) { return buildAndObserve(ctx, s, o) })
+	in.presumeAddresses()
+	in.presumeSchema()
+	return in.watchWith(ctx, starterOn(s))
 }
 
 // starter starts the service once, and watches it.
 type starter func(context.Context, Options) (*Findings, error)
 
+func starterOn(s *session.Session) starter {
+	return func(ctx context.Context, o Options) (*Findings, error) { return buildAndObserve(ctx, s, o) }
+}
+
 func (in *Init) watchWith(ctx context.Context, start starter) (*Findings, error) {
 	found, err := in.startUntilSettled(ctx, start, maxStarts)
+	in.presumed = presumed{} // the failure of a further process says nothing against it
 	if err == nil {
 		found, err = in.findRelay(ctx, start, found)
 	}
@@ -165,18 +173,18 @@ func (in *Init) startUntilSettled(ctx context.Context, start starter, limit int)
 		if err != nil {
 			return nil, err
 		}
-		in.Tell("watch", "starting the service, with "+in.Database().DisplayName+" and "+brokers.Of(target.Broker.Kind).DisplayName)
+		in.Tell(LabelStep, "starting the service, with "+in.Database().DisplayName+" and "+brokers.Of(target.Broker.Kind).DisplayName)
 		found, err := start(ctx, in.optionsFor(target))
 		if err != nil {
 			return nil, err
 		}
 		if found.Failure != nil {
 			in.explainRefusedTLS(found)
-			in.Tell("seen", found.Failure.What)
+			in.Tell(LabelFailure, found.Failure.What)
 		}
 		why := ""
 		if lacksDocument := found.Plan != nil && found.APIDocumentPath == ""; count < limit && !lacksDocument {
-			why, err = in.adapt(ctx, found)
+			why, err = in.revise(ctx, found)
 		}
 		if why == "" && err == nil && found.Plan != nil {
 			why, err = in.takePlan(ctx, found)
@@ -184,7 +192,7 @@ func (in *Init) startUntilSettled(ctx context.Context, start starter, limit int)
 		if why == "" || err != nil {
 			return found, err
 		}
-		in.Tell("again", why)
+		in.Tell(LabelRetry, why)
 	}
 }
 
@@ -195,8 +203,8 @@ func (in *Init) optionsFor(target targets.Target) Options {
 		OrderRule: m.Event.Order, IDRule: m.Event.ID, // only the user has set them so far
 		ShouldStop: in.shouldRestart, NeedsOwnDatabase: in.needsOwnDatabase, IsPortGuessed: in.port == 0, MayBeCache: in.isCacheOnTrial(),
 		MayAddTopics: !in.isGiven[Topic.Key()], ConfiguredTopics: in.Folder.Topics(), DestinationsInTLS: in.destinationsInTLS,
-		TriedConsumer:    in.triedConsumer,
-		OnProgress:       func(text string) { in.Tell("watch", text) },
+		TriedConsumer: in.triedConsumer, IsSchemaPresumed: in.presumed.schema, KeepsSchema: !in.isGiven[Schema.Key()],
+		OnProgress:       func(text string) { in.Tell(LabelStep, text) },
 		LacksDestination: func(attempts []isolate.Attempt) bool { return len(in.furtherAttempts(attempts)) > 0 },
 		OtherDestination: func(attempts []isolate.Attempt, f *Findings) brokers.Kind {
 			kind, _ := in.finalDestination(attempts, f)

@@ -43,7 +43,7 @@ func preparedInit(t *testing.T, isolates bool, files map[string]string) *Init {
 
 func adapted(t *testing.T, in *Init, f *Findings) (why string) {
 	t.Helper()
-	why, err := in.adapt(t.Context(), f)
+	why, err := in.revise(t.Context(), f)
 	if err != nil {
 		t.Fatal(err)
 	}

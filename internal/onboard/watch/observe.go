@@ -61,6 +61,8 @@ type Options struct {
 	IsPortGuessed bool
 	// TriedConsumer is the key of a program that may be no consumer, or "". The watching ends early if it does not subscribe.
 	TriedConsumer string
+	// IsSchemaPresumed ends the watching if the service may create tables itself. KeepsSchema asks for [Findings.SchemaByApp].
+	IsSchemaPresumed, KeepsSchema bool
 	// EndsAtRows ends the watching when the orders' rows are known.
 	EndsAtRows bool
 	// UnpolledPatience replaces the wait for the first event if it is not 0 and nothing polls a table.
@@ -102,6 +104,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	if err == nil {
 		out, err = job.RunLive(ctx, w.traffic.observe, w.watchUnlessStopped)
 		w.found.Destinations, w.found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
+		w.found.mayManageTables = w.traffic.mayManageTables.Load()
 		w.found.hasRelayFinished = hasRelayFinished(out.History)
 		w.found.tlsSigns = diagnosis.FindTLSSigns(out.History)
 		w.found.furtherUses, w.found.hasFurtherMessage = w.traffic.further.usesByName, w.traffic.further.hasMessage
@@ -160,13 +163,8 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
-		const patience = 2 * time.Second // a topic that is missing now may be about to be created
-		for content := time.Now(); w.ShouldStop != nil && wait.Sleep(watching, pollInterval) == nil; {
-			if !w.ShouldStop(live.Instances.Attempts(), w.traffic.destinations.Uses()) && !slices.ContainsFunc(w.mergedDatabases(), w.NeedsOwnDatabase) {
-				content = time.Now()
-			} else if time.Since(content) > patience {
-				stop(errStopped)
-			}
+		if w.awaitReasonToRestart(watching) {
+			stop(errStopped)
 		}
 	}()
 	err := w.watch(watching)
@@ -192,6 +190,32 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 		})
 	}
 	return err
+}
+
+// awaitReasonToRestart returns false when the context ends.
+func (w *watcher) awaitReasonToRestart(ctx context.Context) bool {
+	begin := time.Now()
+	for content := begin; w.ShouldStop != nil && wait.Sleep(ctx, pollInterval) == nil; {
+		if w.isPresumedSchemaInDoubt() {
+			return true
+		}
+		if !w.ShouldStop(w.live.Instances.Attempts(), w.traffic.destinations.Uses()) && !slices.ContainsFunc(w.mergedDatabases(), w.NeedsOwnDatabase) {
+			content = time.Now()
+		} else if time.Since(content) > w.timeToCreateTopic(content.Sub(begin)) {
+			return true
+		}
+	}
+	return false
+}
+
+// timeToCreateTopic is how long a service gets to create what it has missed. The next start shows it if a stream was added in haste,
+// so that wait need not cost more than a start.
+func (w *watcher) timeToCreateTopic(startTime time.Duration) time.Duration {
+	const usual = 2 * time.Second
+	if brokers.Of(w.Target.Broker.Kind).HasStreams && len(w.traffic.published()) > 0 {
+		return min(usual, max(startTime, 2*pollInterval))
+	}
+	return usual
 }
 
 func (w *watcher) watch(ctx context.Context) error {
@@ -238,8 +262,7 @@ func (w *watcher) watch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w.OnProgress(fmt.Sprintf("killing the %s after a publish, to see which value stays the same in the duplicate", w.live.Publisher))
-	if seen.Repeat, err = w.provokeDuplicate(ctx); err != nil {
+	if seen.Repeat, err = w.provokeDuplicateIfNeeded(ctx, seen); err != nil {
 		return err
 	}
 	if seen.AfterDuplicate, err = w.readOnceConsumersRest(ctx, seen.Orders); err != nil {
@@ -276,7 +299,12 @@ func (w *watcher) startRoles(ctx context.Context) error {
 		return err
 	}
 	w.traffic.forgetPolls()
-	w.found.HasCreatedTables = len(after) > len(before)
+	if w.isPresumedSchemaInDoubt() {
+		return errStopped
+	}
+	if w.found.HasCreatedTables = len(after) > len(before); w.found.HasCreatedTables && w.KeepsSchema {
+		w.found.SchemaByApp = w.live.KeepSchema(ctx, w.appStartTime)
+	}
 	if err := w.startRelayAndConsumers(ctx); err != nil {
 		return err
 	}

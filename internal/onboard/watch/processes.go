@@ -97,7 +97,7 @@ func (in *Init) findRelay(ctx context.Context, start starter, found *Findings) (
 	}
 	for _, d := range in.possibleRelays() {
 		next := in.fork()
-		in.Tell("again", next.useAsRelay(d.Proposal))
+		in.Tell(LabelRetry, next.useAsRelay(d.Proposal))
 		if f, err := next.startUntilSettled(ctx, start, maxStartsForProcess); err == nil && showsRelay(f) {
 			in.adopt(next)
 			return f, nil
@@ -113,7 +113,7 @@ func (in *Init) findRelay(ctx context.Context, start starter, found *Findings) (
 	if why == "" {
 		return found, err
 	}
-	in.Tell("again", why)
+	in.Tell(LabelRetry, why)
 	return in.startUntilSettled(ctx, start, maxStarts)
 }
 
@@ -138,7 +138,7 @@ func (in *Init) findConsumers(ctx context.Context, start starter, found *Finding
 		if triedCount++; triedCount > maxTriedProcesses || ctx.Err() != nil {
 			break
 		}
-		in.Tell("again", fmt.Sprintf("%s (%s) may consume the events: %s", d.Name, d.Source, d.Text))
+		in.Tell(LabelRetry, fmt.Sprintf("%s (%s) may consume the events: %s", d.Name, d.Source, d.Text))
 		next := in.fork()
 		if isRelay(d) {
 			next.useProposal(Relay, hints.Proposal{})

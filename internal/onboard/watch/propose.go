@@ -126,7 +126,7 @@ func (in *Init) chooseSchema() {
 }
 
 func (in *Init) useSchema(s hints.Schema) {
-	in.proposedSchema = s
+	in.proposedSchema, in.presumed.schema = s, false
 	env, known := maps.Clone(s.Schema.Env), in.envOf(string(Schema))
 	maps.DeleteFunc(env, func(name, _ string) bool { return known[name].value != "" }) // the service's own value has worked
 	in.Draft.Manifest.Schema, in.ownEnvByRole[string(Schema)], in.leftOutMigrations = s.Schema, env, s.LeftOut

@@ -113,8 +113,8 @@ func (r *Recorder) Watch(ctx context.Context, s *session.Session) (*Findings, er
 		return found, nil
 	}
 	r.in.takeRecording(recording)
-	r.in.Tell("again", "The recording has ended. The service gets a new database, and init sends the requests itself.")
-	return r.in.Watch(ctx, s)
+	r.in.Tell(LabelRetry, "The recording has ended. The service gets a new database, and init sends the requests itself.")
+	return r.in.watchWith(ctx, starterOn(s))
 }
 
 // maskLogs hides the secrets that became known only after the processes had started.
@@ -140,9 +140,9 @@ func (r *Recorder) record(ctx context.Context, start starter) (*Findings, error)
 			return nil, ctx.Err()
 		case err == nil && r.last.hasFailedRequest && !found.LacksTables:
 			r.passesFailures = true
-			r.tell("again", "The service seems to lack nothing that init can supply, so the recording goes on.")
+			r.tell(LabelRetry, "The service seems to lack nothing that init can supply, so the recording goes on.")
 		case r.commandFailure() != "" && r.offerCount > 1 && mayRepeatCommand:
-			r.tell("again", "The command may have failed because the service was restarted, so it runs once more.")
+			r.tell(LabelRetry, "The command may have failed because the service was restarted, so it runs once more.")
 			r.proxy.Forget()
 			r.command, r.offerCount, mayRepeatCommand = nil, 0, false
 		default:

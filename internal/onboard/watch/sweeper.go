@@ -24,7 +24,7 @@ func (in *Init) findSweepers(ctx context.Context, start starter, found *Findings
 		if !next.useAsSweeper(d, found) || ctx.Err() != nil {
 			break
 		}
-		in.Tell("again", fmt.Sprintf("%s (%s) may repair what a crash leaves behind: %s", d.Name, d.Source, d.Text))
+		in.Tell(LabelRetry, fmt.Sprintf("%s (%s) may repair what a crash leaves behind: %s", d.Name, d.Source, d.Text))
 		if f, err := next.startUntilSettled(ctx, start, maxStartsForProcess); err == nil && showsSweeper(f, found) {
 			in.adopt(next)
 			found = f

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -25,6 +26,8 @@ const maxMessages = 200
 type traffic struct {
 	destinations brokerkey.Collector
 	messageLimit int
+	// mayManageTables means that the app or the relay has defined a table, or has asked whether one exists.
+	mayManageTables atomic.Bool
 
 	mu sync.Mutex
 	// elapsed returns the time since the trial began, on its own clock.
@@ -71,6 +74,7 @@ func (t *traffic) observe(o wire.Observation) {
 		return
 	}
 	t.destinations.Observe(o)
+	t.noteTableManagement(o)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	role, l := faults.Role(o.Link.Role).Base(), label.Of(o.Label)
@@ -100,6 +104,13 @@ func (t *traffic) observe(o wire.Observation) {
 				t.noteUse(use, o.Event.Fingerprint, l.IsIdle())
 			}
 		}
+	}
+}
+
+func (t *traffic) noteTableManagement(o wire.Observation) {
+	isStatement := o.Link.Server == faults.Postgres && o.Kind == wire.Request
+	if isStatement && faults.Role(o.Link.Role).Base() != faults.Consumer && mayManageTables(label.Of(o.Label)) {
+		t.mayManageTables.Store(true)
 	}
 }
 

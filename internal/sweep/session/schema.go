@@ -19,11 +19,18 @@ func (w watchedSchema) forTarget(t targets.Target) watchedSchema {
 	t = t.WithDefaults()
 	parts := []any{t.Dir, t.Build, t.Schema, t.SchemaSQL, t.Database, t.Postgres, t.Isolate, t.Services, t.HasBuiltinConsumer()}
 	if t.Schema.ByApp {
-		parts = append(parts, t.Name, t.App, t.Broker)
+		parts = append(parts, t.Name, t.App.Process, t.Broker)
 	}
 	inputs, err := json.Marshal(parts)
 	if err == nil && string(inputs) == w.inputs {
 		return w
 	}
 	return watchedSchema{string(inputs), &trial.SharedSchema{}}
+}
+
+// UseSchemaByApp lets the target's next run begin from the tables that its app has created while it was watched. They may be nil.
+func (s *Session) UseSchemaByApp(t targets.Target, created *trial.SharedSchema) {
+	if created != nil && t.Schema.ByApp {
+		s.watchedSchema = watchedSchema{s.watchedSchema.forTarget(t).inputs, created}
+	}
 }

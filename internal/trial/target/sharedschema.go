@@ -2,6 +2,7 @@ package target
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 	"sync"
 	"time"
@@ -9,8 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 )
 
-// slowSchemaTime is the time from which a schema step takes longer than a dump of its result.
-const slowSchemaTime = 500 * time.Millisecond
+// SlowSchemaTime is the time from which a schema step takes longer than a dump of its result.
+const SlowSchemaTime = 500 * time.Millisecond
 
 // SharedSchema lets the jobs of a run execute a slow schema step once. The first job dumps its result, and the others
 // restore it. Where that is not possible, each job runs the step. The zero value is ready for use.
@@ -31,7 +32,7 @@ func (l *Launcher) createSharedSchema(ctx context.Context, session database.Sess
 		begin := time.Now()
 		isFirst, err = true, l.createSchema(ctx, session)
 		// Rows may name data files by their paths, which belong to one job.
-		if err != nil || time.Since(begin) < slowSchemaTime || l.HasDataFiles() {
+		if err != nil || time.Since(begin) < SlowSchemaTime || l.HasDataFiles() {
 			return
 		}
 		if dump, err := l.Stack.Database.Dump(ctx, name, filepath.Join(l.ConfigFilesDir, "schema.sql")); err != nil {
@@ -51,4 +52,16 @@ func (l *Launcher) createSharedSchema(ctx context.Context, session database.Sess
 		l.Log.Debug("this job runs the schema step again", "why", err)
 	}
 	return l.createSchema(ctx, session)
+}
+
+// DumpAsSchema returns a schema step that has already run, and whose result is the database as it is now.
+func (l *Launcher) DumpAsSchema(ctx context.Context, name string) (_ *SharedSchema, err error) {
+	if l.hasSchemaProgram() || l.HasDataFiles() || l.HasDumpOnDisk() {
+		return nil, errors.New("the target has a migration, a data file or a large dump")
+	}
+	shared := &SharedSchema{}
+	shared.first.Do(func() {
+		shared.dump, err = l.Stack.Database.Dump(ctx, name, filepath.Join(l.ConfigFilesDir, name+".sql"))
+	})
+	return shared, err
 }

@@ -105,11 +105,25 @@ func (s idSearch) ownIDs() []fieldrule.Field {
 	return keep(s.uniqueFields(), func(f fieldrule.Field) bool { return s.isStable(f) && (isNamedLikeID(f) || s.isOutboxKey(f)) })
 }
 
+// isOnlyStoredID reports whether the outbox rows have the rule's values from the start, and no field with other values may be the id.
+func (s idSearch) isOnlyStoredID(rule string) bool {
+	var stored []string
+	for _, c := range keep(s.outbox, Change.Adds) {
+		stored = append(stored, valuesIn(c.Row)...)
+	}
+	ids := s.values(rule)
+	candidates := keep(s.uniqueFields(), func(f fieldrule.Field) bool { return (isNamedLikeID(f) || s.isOutboxKey(f)) && !s.isOrderKey(f) })
+	areAlike := all(candidates, func(f fieldrule.Field) bool { return slices.Equal(s.values(f.Rule), ids) })
+	return len(candidates) > 0 && areAlike && all(ids, func(id string) bool { return slices.Contains(stored, id) })
+}
+
 // choose returns the rule for the event's id. The finding is set if a duplicate shows that the events have no stable id of their own.
 func (s idSearch) choose() (id Key, finding string) {
 	_, _, hasDuplicate := s.duplicate()
 	stayed := "stayed the same when the publisher was killed and published an event again."
-	if !hasDuplicate {
+	if len(s.repeat) == 0 {
+		stayed = "is stored in the database."
+	} else if !hasDuplicate {
 		stayed = "is stored in the database. The publisher was killed after a publish, but that event was not seen again."
 	}
 	if f, ok := best(s.ownIDs(), func(f fieldrule.Field) []bool {

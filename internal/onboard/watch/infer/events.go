@@ -26,6 +26,8 @@ type Keys struct {
 	Alarm string
 	// Finding says that the events have no id of their own which stays the same. It is empty if they have one.
 	Finding string
+	// IsIDStored means that a duplicate could show no better ID, because each outbox row was added with it.
+	IsIDStored bool
 	// LeftOut describes the messages that name an order and that When leaves out. It is empty if there are none.
 	LeftOut string
 	// Unchecked says which of the consumers' rows are not judged. It is empty if there is no such thing.
@@ -130,6 +132,7 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 		}
 	}
 	k.ID, k.Finding = ids.choose()
+	k.IsIDStored = ids.isOnlyStoredID(k.ID.Value)
 	// Only a consumer could show that anybody relies on the client's id.
 	if isOfClient := k.Finding != "" && k.ID.Value == clientIDRule; isOfClient && len(s.Programs) == 0 && len(n.events) == k.OrdersWithEvent {
 		k.ID = Key{n.field.Rule, k.Finding + " So the order stands for the id. If your consumers go by that header, write it here."}

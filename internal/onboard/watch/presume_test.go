@@ -1,0 +1,40 @@
+package watch
+
+import (
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+)
+
+func TestAPresumedSchemaYieldsToTheServicesOwn(t *testing.T) {
+	manages, lacks := Findings{mayManageTables: true}, Findings{LacksTables: true, Failure: &diagnosis.Failure{Step: diagnosis.Order}}
+	for name, c := range map[string]struct {
+		starts    []Findings
+		fileCount int
+	}{
+		"it only uses the tables":    {[]Findings{{}}, 1},
+		"it creates tables":          {[]Findings{manages}, 0},
+		"it only checks the tables":  {[]Findings{manages, lacks, manages}, 1},
+		"the file lacks a table":     {[]Findings{lacks}, 0},
+		"the file cannot be applied": {[]Findings{{Failure: &diagnosis.Failure{Step: diagnosis.Schema}}}, 0},
+	} {
+		in := preparedInit(t, true, map[string]string{"schema.sql": "CREATE TABLE orders (id int);"})
+		in.presumeSchema()
+		for _, f := range c.starts {
+			adapted(t, in, &f)
+		}
+		if files := in.Draft.Manifest.Schema.Files; len(files) != c.fileCount {
+			t.Errorf("%s: the files are %v", name, files)
+		}
+	}
+}
+
+func TestAServiceThatNeverStartsIsTriedWithoutTheExample(t *testing.T) {
+	for step, want := range map[string]int{diagnosis.App: 0, diagnosis.Order: 1} {
+		in := preparedInit(t, true, map[string]string{".env.example": "DATABASE_URL=postgres://db/shop"})
+		in.presumeAddresses()
+		if adapted(t, in, &Findings{HasReachedDatabase: true, Failure: &diagnosis.Failure{Step: step}}); len(in.foundEnv) != want {
+			t.Errorf("after a failure of the step %s, the variables are %v", step, in.foundEnv)
+		}
+	}
+}
