@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -26,38 +27,15 @@ func (d *Database) Commits(ctx context.Context) (list []database.Commit, err err
 	if err != nil {
 		return nil, err
 	}
-	// The option skip-empty-xacts must stay off. With it, PostgreSQL 16 and older print a message that precedes a
-	// transaction's first row outside that transaction, and print no commit for a transaction of messages alone.
-	rows, err := d.Conn().Query(ctx, `SELECT (lsn - '0/0')::bigint, xid, data
-		FROM pg_logical_slot_peek_binary_changes($1, NULL, NULL, 'include-timestamp', 'on', 'include-xids', 'off')`, commitSlotPrefix+d.name)
+	known, err := d.commits.read(ctx, d)
 	if err != nil {
 		return nil, fmt.Errorf("read the commits of the database %s: %w", d.name, err)
 	}
-	defer rows.Close()
-	var current database.Commit
-	for rows.Next() {
-		var id uint32
-		var data []byte
-		if err := rows.Scan(&current.Position, &id, &data); err != nil {
-			return nil, fmt.Errorf("read the commits of the database %s: %w", d.name, err)
-		}
-		if _, isOwn := d.ownTransactions.Load(id); isOwn {
-			continue
-		}
-		if change, ok := parseChange(string(data)); ok {
-			current.Changes = append(current.Changes, change)
-			continue
-		}
-		if at, ok := strings.CutPrefix(string(data), "COMMIT (at "); ok && len(current.Changes) > 0 {
-			if current.CommittedAt, err = parseTimestamp(strings.TrimSuffix(at, ")")); err != nil {
-				return nil, fmt.Errorf("read the time of a commit of the database %s: %w", d.name, err)
-			}
-			current.CommittedAt, current.Owner = current.CommittedAt.Add(-offset), d.owner
-			list = append(list, current)
-		}
-		current = database.Commit{}
+	list = slices.Clone(known)
+	for i, c := range known {
+		list[i].CommittedAt, list[i].Owner, list[i].Changes = c.CommittedAt.Add(-offset), d.owner, slices.Clone(c.Changes)
 	}
-	return list, rows.Err()
+	return list, nil
 }
 
 // FlushCommits makes the server flush its write-ahead log, because [Database.Commits] sees only flushed records.

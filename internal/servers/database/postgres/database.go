@@ -24,6 +24,7 @@ type Database struct {
 	server        *Server
 	cancelCleanup func()
 	conn          Conn
+	commits       commitReader
 	isDropped     atomic.Bool
 	promoted      atomic.Pointer[Server] // see [Database.Primary]
 	// ownTransactions has the ids (uint32) of the transactions in which the harness changed the target's rows.

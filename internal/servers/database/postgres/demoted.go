@@ -81,6 +81,7 @@ const demotionPollInterval = 2 * time.Millisecond
 // PrepareFailover adds the triggers that a [DemotedPrimary] needs. They refuse nothing until the failover. No client may
 // be at work yet, because adding a trigger locks its table.
 func (d *Database) PrepareFailover(ctx context.Context) error {
+	d.commits.keepsSlotWhole.Store(true)
 	conn, err := d.Connect(ctx)
 	if err != nil {
 		return err

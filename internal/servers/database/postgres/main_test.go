@@ -88,6 +88,7 @@ func TestServer(t *testing.T) {
 	t.Run("last free slot", func(t *testing.T) { testLastFreeSlot(t, p) })
 	t.Run("names of settings", func(t *testing.T) { testCheckSettings(t, p) })
 	t.Run("output plugins", func(t *testing.T) { testOutputPlugins(t, p) })
+	t.Run("each commit is read once", func(t *testing.T) { testEachCommitIsReadOnce(t, p) })
 	t.Run("failover", func(t *testing.T) { testFailover(t, p) })
 	t.Run("lagging failover", func(t *testing.T) { testLaggingFailover(t, p) })
 	t.Run("sequences", func(t *testing.T) { testSequences(t, p) })
