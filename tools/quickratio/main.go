@@ -27,6 +27,7 @@ type measurement struct {
 	Starts  report.Starts `json:"starts"`
 
 	wall, processor time.Duration
+	own             ownTime
 }
 
 func main() {
@@ -68,6 +69,10 @@ func compare(w io.Writer, target string, programs [2]string, rounds int, run fun
 	before, after := medianOf(runs[0]), medianOf(runs[1])
 	_, err := fmt.Fprintf(w, "%s: %s, in %.2f of the time and %.2f of the processor time\n  old: %s\n  new: %s\n", target, after.Verdict,
 		after.wall.Seconds()/before.wall.Seconds(), after.processor.Seconds()/before.processor.Seconds(), before, after)
+	if err == nil && before.own.command > 0 {
+		_, err = fmt.Fprintf(w, "  outboxtest's own processor time: %.2f, and %.2f without its child processes\n",
+			after.own.total.Seconds()/before.own.total.Seconds(), after.own.command.Seconds()/before.own.command.Seconds())
+	}
 	return err
 }
 
@@ -79,6 +84,9 @@ func medianOf(runs []measurement) measurement {
 
 func (m measurement) String() string {
 	text := fmt.Sprintf("%.0f s, %.0f processor seconds", m.wall.Seconds(), m.processor.Seconds())
+	if m.own.total > 0 {
+		text += fmt.Sprintf(" (%.1f in outboxtest)", m.own.total.Seconds())
+	}
 	if m.Starts.Total > 0 {
 		text += fmt.Sprintf(", %d starts for %d kills", m.Starts.Total, m.Starts.Kills)
 	}
@@ -93,8 +101,15 @@ func measureRun(program, target string, flags []string) (m measurement, err erro
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	result := filepath.Join(dir, "result.json")
 	cmd := exec.Command(program, append([]string{"run", target, "--quick", "--out", dir, "--json", result}, flags...)...)
+	output := new(strings.Builder)
+	cmd.Stdout, cmd.Stderr = output, output
 	begin := time.Now()
-	output, err := cmd.CombinedOutput()
+	if err := cmd.Start(); err != nil {
+		return m, err
+	}
+	stopWatching := watchOwnTime(cmd.Process.Pid)
+	err = cmd.Wait()
+	m.own = stopWatching()
 	// The exit codes 1 and 2 are verdicts.
 	if err != nil && (cmd.ProcessState == nil || !slices.Contains([]int{1, 2}, cmd.ProcessState.ExitCode())) {
 		return m, fmt.Errorf("%s: %w\n%s", program, err, output)

@@ -34,3 +34,19 @@ func TestOnlyAViolationStopsTheClockOfInit(t *testing.T) {
 		}
 	}
 }
+
+func TestTheOwnTimeHasItsOwnRatio(t *testing.T) {
+	var printed strings.Builder
+	err := compare(&printed, "shop", [2]string{"old", "new"}, 1, func(program string) (measurement, error) {
+		return measurement{own: map[string]ownTime{"old": {4 * time.Second, 10 * time.Second}, "new": {2 * time.Second, 3 * time.Second}}[program]}, nil
+	})
+	if want := "outboxtest's own processor time: 0.30, and 0.50 without its child processes"; err != nil || !strings.Contains(printed.String(), want) {
+		t.Errorf("the output is %q: %v", &printed, err)
+	}
+}
+
+func TestTheOwnTimeLeavesOutEndedChildren(t *testing.T) {
+	if parent, used := parseStat("9 (a) b) S 7 9 9 0 -1 4194304 80 0 0 0 30 12 500 600 20 0"); parent != 7 || used != 420*time.Millisecond {
+		t.Errorf("the parent is %d, and the time %v", parent, used)
+	}
+}
