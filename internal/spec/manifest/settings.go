@@ -29,11 +29,11 @@ type Settings struct {
 const settingsHint = "write a file of variables, or a service of a compose file: [.env, {file: compose.yaml, service: api}]"
 
 // read returns the variables that the settings give.
-func (s Settings) read(dir string) (env map[string]string, err error) {
+func (s Settings) read(dir string, loaded loadedCompose) (env map[string]string, err error) {
 	path := yamlfile.ResolvePath(dir, s.File)
 	switch {
 	case s.Service != "":
-		env, err = s.readService(path)
+		env, err = s.readService(path, loaded)
 	case s.File == "", strings.HasSuffix(s.File, ".yml"), strings.HasSuffix(s.File, ".yaml"):
 		err = errors.New(settingsHint)
 	default:
@@ -45,8 +45,26 @@ func (s Settings) read(dir string) (env map[string]string, err error) {
 	return env, err
 }
 
-func (s Settings) readService(path string) (map[string]string, error) {
-	file, err := compose.Read(path, compose.Missing(s.Examples))
+// loadedCompose holds the files that one manifest has loaded. Its processes usually share one, and the loader is slow.
+type loadedCompose map[composeSource]*compose.File
+
+type composeSource struct {
+	path    string
+	missing compose.Missing
+}
+
+func (loaded loadedCompose) read(source composeSource) (file *compose.File, err error) {
+	if file = loaded[source]; file != nil {
+		return file, nil
+	}
+	if file, err = compose.Read(source.path, source.missing); err == nil {
+		loaded[source] = file
+	}
+	return file, err
+}
+
+func (s Settings) readService(path string, loaded loadedCompose) (map[string]string, error) {
+	file, err := loaded.read(composeSource{path, compose.Missing(s.Examples)})
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s cannot be read: %w", s.File, err)
@@ -94,22 +112,23 @@ func forEachSettingsUser(m *Manifest, visit func(settingsUser)) {
 // resolveSettings reads the files of each key settings. That needs a [Folder].
 func resolveSettings(m *Manifest, files fs.FS, f *problemList) {
 	dir, isFolder := files.(Folder)
+	loaded := loadedCompose{}
 	forEachSettingsUser(m, func(u settingsUser) {
 		switch key := u.key + ".settings"; {
 		case len(*u.settings) == 0, f.hasProblem(key):
 		case !isFolder:
 			f.add(key, "settings works only in a manifest that is loaded from a file; write env")
 		default:
-			u.resolve(string(dir), f)
+			u.resolve(string(dir), loaded, f)
 		}
 	})
 }
 
-func (u settingsUser) resolve(dir string, f *problemList) {
+func (u settingsUser) resolve(dir string, loaded loadedCompose, f *problemList) {
 	env := map[string]string{}
 	for i, s := range *u.settings {
 		key := f.listElementKey(u.key+".settings", i)
-		values, err := s.read(dir)
+		values, err := s.read(dir, loaded)
 		if errors.As(err, new(compose.MissingFileError)) {
 			f.add(key, "%s; create it before the run, as you do for the service itself", compose.Describe(err, dir))
 		} else if err != nil {
