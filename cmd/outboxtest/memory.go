@@ -10,7 +10,7 @@ import (
 const (
 	// gcPercent makes collections rare while the heap is small. With the default GOGC, garbage collection took 7% of
 	// the harness's time.
-	gcPercent = 250
+	gcPercent = 600
 	// usualMemoryLimit is the memory at which the collector stops letting the heap grow by gcPercent.
 	usualMemoryLimit = 256 << 20
 	// memoryCheckInterval is how often the limit is fitted to the data in use.

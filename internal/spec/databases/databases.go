@@ -97,7 +97,7 @@ func mysqlAs(kind Kind, name, image, statementTimeout string) Descriptor {
 
 // Of returns the descriptor of a kind. An empty or unknown kind gets that of [Default].
 func Of[K ~string](kind K) Descriptor {
-	if kind == "" { // every view of a history asks, and the other descriptors are costly to build
+	if kind == "" || Kind(kind) == Postgres { // every connection and every view of a history asks, and the other descriptors are costly to build
 		return postgres()
 	}
 	if d, found := find(func(d Descriptor) bool { return d.Kind == Kind(kind) }); found {

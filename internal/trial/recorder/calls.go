@@ -13,9 +13,13 @@ import (
 type call struct {
 	footprint.Call
 	program    faults.Role
-	conn       int
-	exchange   uint64
+	exchange   callExchange
 	isAnswered bool
+}
+
+type callExchange struct {
+	conn int
+	id   uint64
 }
 
 type rejection struct{ destination, topic, body string }
@@ -44,10 +48,13 @@ func (c call) takeRejection(list *[]rejection) bool {
 }
 
 func (r *Recorder) observeAnswer(o wire.Observation) {
-	for i, c := range slices.Backward(r.calls) {
-		if c.conn != o.ConnID || c.exchange != o.ExchangeID {
+	answered := callExchange{o.ConnID, o.ExchangeID}
+	for i, left := len(r.calls)-1, r.callCountByExchange[answered]; i >= 0 && left > 0; i-- {
+		c := r.calls[i]
+		if c.exchange != answered {
 			continue
 		}
+		left--
 		if r.calls[i].isAnswered = true; o.Event.Error != "" {
 			c.takeRejection(&r.rejections)
 			r.calls = slices.Delete(r.calls, i, i+1)
@@ -69,7 +76,9 @@ func (r *Recorder) ObserveCall(program faults.Role, o wire.Observation) {
 		if m != nil {
 			made.Message, made.IsIdempotent = MessageOf(m), m.IsIdempotent
 		}
-		r.calls = append(r.calls, call{made, program, o.ConnID, o.ExchangeID, false})
+		exchange := callExchange{o.ConnID, o.ExchangeID}
+		r.calls = append(r.calls, call{made, program, exchange, false})
+		r.callCountByExchange[exchange]++
 	}
 }
 

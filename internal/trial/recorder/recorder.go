@@ -55,6 +55,8 @@ type Recorder struct {
 	rereads         rereadTracker
 	calls           []call
 	oldEventsByWire map[*properties.Wire][]manifest.EventReading
+	// callCountByExchange lets the search for an answer's calls end early.
+	callCountByExchange map[callExchange]int
 	// rejections are the calls that a mock has rejected, until a proxy sees that answer.
 	rejections []rejection
 	// typesByWire holds the types of the events that each message carries, if the manifest reads them.
@@ -75,7 +77,7 @@ type Recorder struct {
 // New returns an empty recorder. The parameter reader finds the events in broker messages. The parameter orders
 // finds the trial's orders in database rows.
 func New(reader *manifest.EventReader, orders *manifest.OrderFinder, now func() time.Time) *Recorder {
-	r := &Recorder{StartTime: now(), orderFinder: orders, changed: make(chan struct{}), rereads: rereadTracker{}}
+	r := &Recorder{StartTime: now(), orderFinder: orders, changed: make(chan struct{}), rereads: rereadTracker{}, callCountByExchange: map[callExchange]int{}}
 	r.clock.realNow, r.clock.stepped = now, make(chan struct{})
 	r.typesByWire, r.oldEventsByWire = map[*properties.Wire][]string{}, map[*properties.Wire][]manifest.EventReading{}
 	r.eventReader, r.further = reader, map[faults.Server]*Destination{}

@@ -247,8 +247,10 @@ func (s *isolation) explain(e *TargetError) *TargetError {
 	if addrs := isolate.RefusedTLSAddrs(e.Attempts); len(addrs) > 0 && e.Stage == StageExit && !s.launcher.Target.TLS {
 		e.Mend = fmt.Sprintf("if it needs %s, %s; otherwise %s", addrs[0], manifest.OfferTLSAdvice, cmp.Or(e.Mend, "check its log"))
 	}
-	ready := s.launcher.Target.Process(s.role).Ready
-	if ports := s.namespace.ListeningPorts(); e.Stage == StageReady && (ready.Port || ready.Get != "") && len(ports) > 0 && !slices.Contains(ports, s.port) {
+	if ready := s.launcher.Target.Process(s.role).Ready; e.Stage != StageReady || !ready.Port && ready.Get == "" {
+		return e // the kernel takes milliseconds to list the ports
+	}
+	if ports := s.namespace.ListeningPorts(); len(ports) > 0 && !slices.Contains(ports, s.port) {
 		list := strings.ReplaceAll(strings.Trim(fmt.Sprint(ports), "[]"), " ", " and ")
 		fix := fmt.Sprintf("write the port that it serves as %s.port", s.role)
 		if e.Mend != "" {

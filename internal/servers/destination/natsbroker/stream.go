@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -22,6 +23,7 @@ type Stream struct {
 	isCreatedByTarget bool
 	targetStreams     targetStreams
 	isDropped         bool
+	handle            atomic.Pointer[streamHandle]
 }
 
 // errTargetStreamOnExternal is returned if a target wants to create its own stream on an external server. That is
@@ -135,22 +137,37 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 }
 
 func (s *Stream) consumerInfos(ctx context.Context) (list []*jetstream.ConsumerInfo, err error) {
-	_, js, _ := s.broker.currentConnections()
-	stream, err := js.Stream(ctx, s.name)
-	if s.meansStreamNotCreatedYet(err) {
-		return nil, nil
+	stream, err := s.currentHandle(ctx)
+	if err == nil {
+		lister := stream.ListConsumers(ctx)
+		for info := range lister.Info() {
+			list = append(list, info)
+		}
+		err = lister.Err()
 	}
-	if err != nil {
-		return nil, fmt.Errorf("list the consumers of the stream %s: %w", s.name, err)
-	}
-	lister := stream.ListConsumers(ctx)
-	for info := range lister.Info() {
-		list = append(list, info)
-	}
-	if err := lister.Err(); err != nil {
+	if err != nil && !s.meansStreamNotCreatedYet(err) {
 		return nil, fmt.Errorf("list the consumers of the stream %s: %w", s.name, err)
 	}
 	return list, nil
+}
+
+// streamHandle is the client's handle of a stream on one connection.
+type streamHandle struct {
+	js     jetstream.JetStream
+	stream jetstream.Stream
+}
+
+// currentHandle asks the server only once on each connection, so the handle's CachedInfo is old.
+func (s *Stream) currentHandle(ctx context.Context) (jetstream.Stream, error) {
+	_, js, _ := s.broker.currentConnections()
+	if h := s.handle.Load(); h != nil && h.js == js {
+		return h.stream, nil
+	}
+	stream, err := js.Stream(ctx, s.name)
+	if err == nil {
+		s.handle.Store(&streamHandle{js, stream})
+	}
+	return stream, err
 }
 
 // meansStreamNotCreatedYet reports whether an error means that the target has not created its stream yet.
