@@ -36,7 +36,7 @@ linters:
       - path: _test\.go
         linters: [gochecknoglobals]
       # A pattern that is compiled late is as constant as one of regexp.MustCompile.
-      - source: ' = lazily\('
+      - source: ' = lazyregexp\.New\('
         linters: [gochecknoglobals]
 
 formatters:

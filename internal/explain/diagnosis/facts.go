@@ -2,13 +2,13 @@ package diagnosis
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -99,7 +99,7 @@ func (f Facts) explainUntriedSteps(steps []Step) {
 }
 
 // numberPattern matches numbers, and also times and hexadecimal ids.
-var numberPattern = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
+var numberPattern = lazyregexp.New(`[0-9a-f]*[0-9][0-9a-f]*`)
 
 // logEvidence returns the last lines that the role's first instance logged. A relay often logs
 // the same line again and again, so lines that differ only in their numbers count as one.

@@ -3,9 +3,9 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 	"github.com/outboxtest/outboxtest/targets"
@@ -82,7 +82,7 @@ func (a ruleAdvisor) rulesThatFindOrder(m Message) []string {
 	return all[:min(len(all), maxExamples)]
 }
 
-var uuidPattern = regexp.MustCompile(`(?i)^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$`)
+var uuidPattern = lazyregexp.New(`(?i)^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$`)
 
 // rulesThatMayFindID lists the rules that may find the event's id. Fields that are named like an id come before fields that hold a UUID.
 func (a ruleAdvisor) rulesThatMayFindID(m Message) []string {

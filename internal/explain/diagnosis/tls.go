@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
@@ -67,7 +67,7 @@ func WithTLSAdvice(what, fix string, addrs []string, isOffered bool) (string, st
 	return what + "; it began a TLS handshake with " + strings.Join(addrs, ", ") + end, advice + "; if the events do not go to that address: " + fix
 }
 
-var tlsErrorPattern = regexp.MustCompile(`\b(SSL|TLS)|(?i:secure connection)`)
+var tlsErrorPattern = lazyregexp.New(`\b(SSL|TLS)|(?i:secure connection)`)
 
 // MentionsTLS reports whether a client's error is about TLS.
 func MentionsTLS(logged string) bool { return tlsErrorPattern.MatchString(logged) }

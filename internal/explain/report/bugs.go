@@ -2,11 +2,11 @@ package report
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -120,7 +120,7 @@ func (f Finding) isOtherViewOf(other Finding) bool {
 	return isSameCase && f.Property.Name != other.Property.Name
 }
 
-var numberedWordPattern = regexp.MustCompile(`[\w.-]*\d[\w.-]*`)
+var numberedWordPattern = lazyregexp.New(`[\w.-]*\d[\w.-]*`)
 
 // symptom describes the violation without its orders, ids, counts and times.
 func (f Finding) symptom() string {
@@ -156,7 +156,7 @@ func (f Finding) hitsOtherCodeThan(other Finding) bool {
 }
 
 // linkPattern also matches the fault of a [Sighting], which lacks the numbers that the parser of faults needs.
-var linkPattern = regexp.MustCompile(` (app|relay|consumer|consumers\.[\w-]+)(?:\.[\d*]+)?(/\w+)? `)
+var linkPattern = lazyregexp.New(` (app|relay|consumer|consumers\.[\w-]+)(?:\.[\d*]+)?(/\w+)? `)
 
 func faultedPrograms(fault string, withServer bool) (names []string) {
 	for _, m := range linkPattern.FindAllStringSubmatch(fault, -1) {

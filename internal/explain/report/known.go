@@ -2,12 +2,12 @@ package report
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -35,9 +35,9 @@ func NewSighting(fault, cause string) Sighting {
 	return Sighting{Fault: replicaNumberPattern.ReplaceAllString(generalizeFault(fault), "$1"), Cause: cause}
 }
 
-var transactionPattern = regexp.MustCompile(`" of "(?:[^"\\]|\\.)*"`)
+var transactionPattern = lazyregexp.New(`" of "(?:[^"\\]|\\.)*"`)
 
-var replicaNumberPattern = regexp.MustCompile(`\b(app|relay|consumer)\.(\d+|\*)`)
+var replicaNumberPattern = lazyregexp.New(`\b(app|relay|consumer)\.(\d+|\*)`)
 
 // Seen is a kind of violation that a run found. If the violation is on the list of known failures, Known holds the
 // reason from that list.

@@ -1,11 +1,11 @@
 package report
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -73,7 +73,7 @@ func wrapLeavingRoomForIndent(indent string, texts ...string) []string {
 	return lines
 }
 
-var shellSafeWordPattern = regexp.MustCompile(`^[\w./+:@%,-]+$`)
+var shellSafeWordPattern = lazyregexp.New(`^[\w./+:@%,-]+$`)
 
 // shellQuote quotes a word for a shell, if it needs quotes.
 func shellQuote(path string) string {

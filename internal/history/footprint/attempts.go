@@ -1,11 +1,11 @@
 package footprint
 
 import (
-	"regexp"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -13,13 +13,13 @@ import (
 // recognizes such rows by what they hold.
 
 var (
-	resultOfCallPattern = regexp.MustCompile(`(?i)error|attempt|^success|(status|response|http)_?code|(http|response)_?status|latency|duration_?ms`)
-	retryPattern        = regexp.MustCompile(`(?i)retry|timeout|timed_?out`)
+	resultOfCallPattern = lazyregexp.New(`(?i)error|attempt|^success|(status|response|http)_?code|(http|response)_?status|latency|duration_?ms`)
+	retryPattern        = lazyregexp.New(`(?i)retry|timeout|timed_?out`)
 )
 
 // noteLog takes each new row of an event. A log has the result of the call before it, or each status that another row goes through.
 func (t *tally) noteLog(a *account, tx transaction, w write, e *event) {
-	hasResult := slices.ContainsFunc(w.Row, func(c outboxrow.Column) bool { return resultOfCallPattern.MatchString(c.Name) })
+	hasResult := slices.ContainsFunc(w.Row, func(c outboxrow.Column) bool { return resultOfCallPattern.MatchName(c.Name) })
 	s := a.shareByEvent[e]
 	if status := tx.statusCopiedBy(w); status != "" && !slices.Contains(s.statuses, status) {
 		s.statuses = append(s.statuses, status)
@@ -49,7 +49,7 @@ func (tx transaction) statusCopiedBy(added write) string {
 }
 
 func isStatus(c outboxrow.Column) bool {
-	return !c.IsNull && statePattern.MatchString(c.Name) && wordPattern.MatchString(c.Value)
+	return !c.IsNull && statePattern.MatchName(c.Name) && wordPattern.MatchString(c.Value)
 }
 
 // recordsFailedCall reports whether a new row has a status such as failed. The call itself is still owed.

@@ -2,12 +2,12 @@ package footprint
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
@@ -26,7 +26,7 @@ type Call struct {
 }
 
 // plainSegmentPattern matches a part of a path that is neither an id nor a secret.
-var plainSegmentPattern = regexp.MustCompile(`^([A-Za-z._-]{0,20}|v\d)$`)
+var plainSegmentPattern = lazyregexp.New(`^([A-Za-z._-]{0,20}|v\d)$`)
 
 // Effect returns the line of a footprint that the call fulfils.
 func (c *Call) Effect() manifest.Effect {
@@ -80,8 +80,8 @@ func (r Record) outputs() []Commit {
 }
 
 var (
-	idempotencyKeyPattern = regexp.MustCompile(`(?i)idempoten|dedup`)
-	messageIDPattern      = regexp.MustCompile(`(?i)(^|event|message|msg|webhook|delivery|notification|request|svix|^ce)_?(uu)?id$|_delivery$`)
+	idempotencyKeyPattern = lazyregexp.New(`(?i)idempoten|dedup`)
+	messageIDPattern      = lazyregexp.New(`(?i)(^|event|message|msg|webhook|delivery|notification|request|svix|^ce)_?(uu)?id$|_delivery$`)
 )
 
 // keys returns the values by which the receiver could recognize a repeat of the call. A receiver that offers an idempotency key
@@ -91,9 +91,9 @@ func (w write) keys() (keys []string) {
 		return []string{w.call.Message.Topic}
 	}
 	for _, c := range w.Row {
-		if idempotencyKeyPattern.MatchString(c.Name) {
+		if idempotencyKeyPattern.MatchName(c.Name) {
 			return []string{c.Value}
-		} else if messageIDPattern.MatchString(c.Name) {
+		} else if messageIDPattern.MatchName(c.Name) {
 			keys = append(keys, c.Value)
 		}
 	}

@@ -2,12 +2,12 @@ package footprint
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -128,14 +128,14 @@ func (l *learner) addCommit(tx transaction) {
 
 var (
 	// bookkeepingPattern matches a column that may change with every delivery, even with one that changes nothing else.
-	bookkeepingPattern = regexp.MustCompile(`(?i)version|revision|^rev$|(^|_)lock|lease|attempt|tries|retry|deliveries|delivery_?count|seen|offset|position|seq|beat|updated|modified|^last`)
-	statePattern       = regexp.MustCompile(`(?i)status|state`)
-	notAmountPattern   = regexp.MustCompile(`(^id|_id|Id|ID|_at|At|_ms|[tT]ime|stamp)$`)
-	numberTypePattern  = regexp.MustCompile(`^(smallint|integer|bigint|numeric|real|double precision)`)
-	wordPattern        = regexp.MustCompile(`^[A-Za-z_]+$`)
-	failurePattern     = regexp.MustCompile(`(?i)fail|error|dead_?(letter|$)|dlq|poison`)
-	badNewsPattern     = regexp.MustCompile(`(?i)fail|error|reject|declin|cancel|expir`)
-	logPattern         = regexp.MustCompile(`(?i)attempt|(batch|poll|deliver|message|event|consum|process|handl|receiv)[a-z]*_?(log|audit)`)
+	bookkeepingPattern = lazyregexp.New(`(?i)version|revision|^rev$|(^|_)lock|lease|attempt|tries|retry|deliveries|delivery_?count|seen|offset|position|seq|beat|updated|modified|^last`)
+	statePattern       = lazyregexp.New(`(?i)status|state`)
+	notAmountPattern   = lazyregexp.New(`(^id|_id|Id|ID|_at|At|_ms|[tT]ime|stamp)$`)
+	numberTypePattern  = lazyregexp.New(`^(smallint|integer|bigint|numeric|real|double precision)`)
+	wordPattern        = lazyregexp.New(`^[A-Za-z_]+$`)
+	failurePattern     = lazyregexp.New(`(?i)fail|error|dead_?(letter|$)|dlq|poison`)
+	badNewsPattern     = lazyregexp.New(`(?i)fail|error|reject|declin|cancel|expir`)
+	logPattern         = lazyregexp.New(`(?i)attempt|(batch|poll|deliver|message|event|consum|process|handl|receiv)[a-z]*_?(log|audit)`)
 )
 
 func (l *learner) effectsOf(w write) (effects []manifest.Effect) {

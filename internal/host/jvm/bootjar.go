@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 const (
@@ -29,8 +31,8 @@ const (
 var (
 	errNoBootJar = errors.New("it is no jar of Spring Boot")
 
-	jarLauncher    = regexp.MustCompile(`^org\.springframework\.boot\.loader\.(launch\.)?JarLauncher$`)
-	signatureFile  = regexp.MustCompile(`(?i)^META-INF/[^/]+\.SF$`)
+	jarLauncher    = lazyregexp.New(`^org\.springframework\.boot\.loader\.(launch\.)?JarLauncher$`)
+	signatureFile  = lazyregexp.New(`(?i)^META-INF/[^/]+\.SF$`)
 	loaderProvider = regexp.MustCompile(`^\s*org\.springframework\.boot\.loader\.[\w.]+\s*$`)
 )
 

@@ -8,13 +8,14 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 var (
-	optionVariable  = regexp.MustCompile(`^(JAVA_TOOL_OPTIONS|JDK_JAVA_OPTIONS|_JAVA_OPTIONS)=`)
-	optionWithValue = regexp.MustCompile(`^--(add-(opens|exports|reads|modules)|enable-native-access)$`)
+	optionVariable  = lazyregexp.New(`^(JAVA_TOOL_OPTIONS|JDK_JAVA_OPTIONS|_JAVA_OPTIONS)=`)
+	optionWithValue = lazyregexp.New(`^--(add-(opens|exports|reads|modules)|enable-native-access)$`)
 	// formatOption matches the options on which the format of an archive depends. A heap of 32 GB has wider pointers.
-	formatOption = regexp.MustCompile(`^(--enable-preview|-Xmx\d\d+[gG]|-XX:(MaxRAMPercentage|ObjectAlignmentInBytes)=[\d.]+|` +
+	formatOption = lazyregexp.New(`^(--enable-preview|-Xmx\d\d+[gG]|-XX:(MaxRAMPercentage|ObjectAlignmentInBytes)=[\d.]+|` +
 		`-XX:[-+](Unlock\w+|UseZGC|UseCompressed\w+|UseCompactObjectHeaders|CompactStrings))$`)
 )
 

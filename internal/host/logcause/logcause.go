@@ -5,11 +5,11 @@ package logcause
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"unicode"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 const (
@@ -22,26 +22,21 @@ const (
 	maxLinesAfterTrace = 25
 )
 
-// lazily compiles a pattern at its first use, because every child process of the harness loads this package.
-func lazily(pattern string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
-}
-
 var (
-	escapePattern      = lazily(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b\n]*(\x07|\x1b\\)|\([0-~])`)
-	urlPasswordPattern = lazily(`(://[^\s:/@]*:)[^\s/]+@`)
-	passwordPattern    = lazily(`(?i)((?:password|passwd|pwd|secret|secret_?(?:access_?)?key|api_?key)\\?["']?(?:=|: ?))(?:\\?"[^"\n]*"|'[^'\n]*'|\*\*\*|[^\s,;&"')]+)`)
+	escapePattern      = lazyregexp.New(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b\n]*(\x07|\x1b\\)|\([0-~])`)
+	urlPasswordPattern = lazyregexp.New(`(://[^\s:/@]*:)[^\s/]+@`)
+	passwordPattern    = lazyregexp.New(`(?i)((?:password|passwd|pwd|secret|secret_?(?:access_?)?key|api_?key)\\?["']?(?:=|: ?))(?:\\?"[^"\n]*"|'[^'\n]*'|\*\*\*|[^\s,;&"')]+)`)
 
 	// fatalPattern matches an exception, a panic, a fatal log level, or the complaint of a shell or of PostgreSQL.
-	fatalPattern = lazily(`^(Caused by: |panic: |fatal error: |Exception in thread |Unhandled exception|ERROR: |error: |FAILED: |psql:.*ERROR: )` +
+	fatalPattern = lazyregexp.New(`^(Caused by: |panic: |fatal error: |Exception in thread |Unhandled exception|ERROR: |error: |FAILED: |psql:.*ERROR: )` +
 		`|^([\w$]+\.)*[\w$]*(Error|Exception)( \[\w+\])?(:|$)|^[a-z_][\w$]*(\.[\w$]+)+: \S` +
 		`|\b(FATAL|CRITICAL|PANIC|FTL)\b|level=(fatal|panic)|: (command )?not found$|: (No such file or directory|Permission denied)$`)
-	errorPattern = lazily(`\b(ERROR|ERRO|ERR|SEVERE)\b|(?i:level=error|\[error\])|\w(Error|Exception): `)
+	errorPattern = lazyregexp.New(`\b(ERROR|ERRO|ERR|SEVERE)\b|(?i:level=error|\[error\])|\w(Error|Exception): `)
 	// complaintPattern matches a line without a log level, such as that of Go's log.Fatal.
-	complaintPattern = lazily(`(?i)\b(error|fail(s|ed|ure)?|cannot|can't|could not|couldn't|unable|refused|denied|invalid|missing|required|must|unknown|no such|not (set|found)|does not exist|in use|timed out|timeout)\b`)
-	harmlessPattern  = lazily(`\b(INFO|INF|DEBUG|DBG|TRACE)\b|level=(info|debug)`)
+	complaintPattern = lazyregexp.New(`(?i)\b(error|fail(s|ed|ure)?|cannot|can't|could not|couldn't|unable|refused|denied|invalid|missing|required|must|unknown|no such|not (set|found)|does not exist|in use|timed out|timeout)\b`)
+	harmlessPattern  = lazyregexp.New(`\b(INFO|INF|DEBUG|DBG|TRACE)\b|level=(info|debug)`)
 	// epiloguePattern matches what launchers and servers add after the error that matters.
-	epiloguePattern = lazily(`^(npm (ERR!|error)|exit status \d|make(\[\d+\])?: \*\*\*|Node\.js v|error Command failed|\(Background on this error|gunicorn\.errors\.HaltServer)` +
+	epiloguePattern = lazyregexp.New(`^(npm (ERR!|error)|exit status \d|make(\[\d+\])?: \*\*\*|Node\.js v|error Command failed|\(Background on this error|gunicorn\.errors\.HaltServer)` +
 		`|ELIFECYCLE|Application startup failed|Worker failed to boot|Worker \(pid:\d+\) exited|Shutting down: Master` +
 		`|^\[ERROR\] *($|-> \[Help|\[Help|To see the full|Re-run Maven|For more information)`)
 )
@@ -53,12 +48,12 @@ func Clean(log string) string {
 			return -1
 		}
 		return r
-	}, escapePattern().ReplaceAllString(strings.ToValidUTF8(log, "?"), ""))
+	}, escapePattern.ReplaceAllString(strings.ToValidUTF8(log, "?"), ""))
 	return maskPasswords(log)
 }
 
 func maskPasswords(text string) string {
-	return passwordPattern().ReplaceAllString(urlPasswordPattern().ReplaceAllString(text, "$1***@"), "$1***")
+	return passwordPattern.ReplaceAllString(urlPasswordPattern.ReplaceAllString(text, "$1***@"), "$1***")
 }
 
 // Cause is what a log says about a failure.
@@ -110,7 +105,7 @@ func Find(log string) Cause {
 }
 
 // IsEpilogue reports whether a line is one that a launcher or a server adds after every error.
-func IsEpilogue(line string) bool { return epiloguePattern().MatchString(line) }
+func IsEpilogue(line string) bool { return epiloguePattern.MatchString(line) }
 
 // isFrame reports whether a line is indented as a part of a stack trace, or of the source that a runtime shows.
 func isFrame(line string) bool { return line[0] == '\t' || strings.HasPrefix(line, "  ") }
@@ -122,13 +117,13 @@ func readLine(line string) (string, severity) {
 	}
 	line = line[:min(len(line), maxLineBytes)]
 	switch {
-	case harmlessPattern().MatchString(line[:min(len(line), 60)]):
+	case harmlessPattern.MatchString(line[:min(len(line), 60)]):
 		return line, harmless
-	case fatalPattern().MatchString(line):
+	case fatalPattern.MatchString(line):
 		return line, fatal
-	case errorPattern().MatchString(line):
+	case errorPattern.MatchString(line):
 		return line, severe
-	case complaintPattern().MatchString(line):
+	case complaintPattern.MatchString(line):
 		return line, complaint
 	}
 	return line, harmless

@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -27,7 +28,7 @@ type variable struct {
 }
 
 // roleOnlyPattern matches the templates that a migration command cannot use.
-var roleOnlyPattern = regexp.MustCompile(`\{\{\s*\.(App|Broker|Port|Topic|Stream|Instance|Index|Files)\b`)
+var roleOnlyPattern = lazyregexp.New(`\{\{\s*\.(App|Broker|Port|Topic|Stream|Instance|Index|Files)\b`)
 
 // applyEnv writes the variables into each process of the manifest.
 func (in *Init) applyEnv() {
@@ -112,7 +113,7 @@ func (in *Init) keysFor(key, program string, variables map[string]variable, comm
 	return in.referToFiles(key, variables, in.originsOf(p, in.settingsOf(program)))
 }
 
-var jvmSettingPattern = regexp.MustCompile(`\bJAVA_TOOL_OPTIONS=|-XX:TieredStopAtLevel=|-XX:[+-]TieredCompilation|-Xint\b`)
+var jvmSettingPattern = lazyregexp.New(`\bJAVA_TOOL_OPTIONS=|-XX:TieredStopAtLevel=|-XX:[+-]TieredCompilation|-Xint\b`)
 
 func isJava(command []string) bool { return len(command) > 0 && path.Base(command[0]) == "java" }
 
@@ -220,7 +221,7 @@ func (in *Init) addExampleVariables() bool {
 	return len(in.envOf(manifest.RoleApp)) > before
 }
 
-var portPattern = regexp.MustCompile(`(?i)(?:^|:|port=)(\d{4,5})(?:$|[/);])`)
+var portPattern = lazyregexp.New(`(?i)(?:^|:|port=)(\d{4,5})(?:$|[/);])`)
 
 // hasUnknownMySQLPort reports whether an isolated client would wait in vain for the server's greeting at the setting's port.
 func (in *Init) hasUnknownMySQLPort(s hints.Setting) bool {
@@ -233,12 +234,12 @@ func (in *Init) hasUnknownMySQLPort(s hints.Setting) bool {
 }
 
 var (
-	wordPattern        = regexp.MustCompile(`[A-Za-z][A-Za-z0-9_]+`)
-	requestWordPattern = regexp.MustCompile(`[^\s"':=&,{}\[\]]+`)
+	wordPattern        = lazyregexp.New(`[A-Za-z][A-Za-z0-9_]+`)
+	requestWordPattern = lazyregexp.New(`[^\s"':=&,{}\[\]]+`)
 	// unusableAddressPattern matches a value that is still to fill in, or that needs TLS.
-	unusableAddressPattern = regexp.MustCompile(`^$|[$<]|(^|sslmode=)(require|verify)|^amqps:`)
+	unusableAddressPattern = lazyregexp.New(`^$|[$<]|(^|sslmode=)(require|verify)|^amqps:`)
 	// outwardSettingPattern matches a NAME=value that may turn on calls to another server, or choose its address.
-	outwardSettingPattern = regexp.MustCompile(`(?i)=(true|yes|on)$|^\w*(ENABLE|PROFILE|CONFIG|SETTINGS|ENV|PORT|HOST|ADDR|SERVER)\w*=|://`)
+	outwardSettingPattern = lazyregexp.New(`(?i)=(true|yes|on)$|^\w*(ENABLE|PROFILE|CONFIG|SETTINGS|ENV|PORT|HOST|ADDR|SERVER)\w*=|://`)
 )
 
 // addVariablesThatLogNames sets the variables that a failed process has named in its log. It returns the new names.

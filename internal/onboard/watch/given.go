@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
 )
@@ -178,7 +178,7 @@ func parseReady(text string) (manifest.Ready, error) {
 	return manifest.Ready{Port: text == "port"}, nil
 }
 
-var variableNamePattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
+var variableNamePattern = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
 
 // SetEnv sets a variable for every process of the service, or for one if the name has the form ROLE:NAME.
 func (in *Init) SetEnv(name, value string) error {
@@ -197,7 +197,7 @@ func (in *Init) SetEnv(name, value string) error {
 }
 
 // brokerPattern matches the templates that a manifest without a broker cannot use.
-var brokerPattern = regexp.MustCompile(`\{\{\s*\.(Broker|Topic|Stream)\b`)
+var brokerPattern = lazyregexp.New(`\{\{\s*\.(Broker|Topic|Stream)\b`)
 
 // env returns the variables of all processes. Those that the user gave replace those that init found.
 func (in *Init) env() map[string]variable {

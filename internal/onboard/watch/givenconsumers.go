@@ -3,19 +3,19 @@ package watch
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // sharedDatabase is the text of --schema for a consumer that works in the app's database, whatever it dials.
 const sharedDatabase = "shared"
 
-var consumerNamePattern = regexp.MustCompile(`^([A-Za-z0-9_-]+):\s*(.+)$`)
+var consumerNamePattern = lazyregexp.New(`^([A-Za-z0-9_-]+):\s*(.+)$`)
 
 // envRoles returns what --env may name besides a consumer.
 func envRoles() []string { return []string{manifest.RoleApp, manifest.RoleRelay, string(Schema)} }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
@@ -124,7 +125,7 @@ func (in *Init) noteLeftOutMigrations() {
 	}
 }
 
-var missingSchemaPattern = regexp.MustCompile(`schema ("[^"]+") does not exist|no schema has been selected to create in`)
+var missingSchemaPattern = lazyregexp.New(`schema ("[^"]+") does not exist|no schema has been selected to create in`)
 
 // fixForMissingSchema returns the fix if an error says that a PostgreSQL schema is missing, and otherwise "". An operator
 // often creates that schema, so no migration does.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/capture"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -225,7 +225,7 @@ func describeExchange(x har.Exchange) string {
 	return fmt.Sprintf("%s: HTTP %d", name, x.Status)
 }
 
-var longWord = regexp.MustCompile(`[\w%=+-]{20,}`)
+var longWord = lazyregexp.New(`[\w%=+-]{20,}`)
 
 // withoutTokens leaves out the query and the long ids of a path. Which of them are secrets is not known yet.
 func withoutTokens(uri string) string {

@@ -3,7 +3,6 @@ package watch
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -22,9 +22,9 @@ const (
 )
 
 var (
-	periodPattern  = regexp.MustCompile(`(?s)^every +(\S+)\s*(.*)$`)
-	crontabPattern = regexp.MustCompile(`^([\d*/,-]+ +){4}`)
-	requestPattern = regexp.MustCompile(`^(\$ )?(curl|grpcurl|GET|POST|PUT)\s`)
+	periodPattern  = lazyregexp.New(`(?s)^every +(\S+)\s*(.*)$`)
+	crontabPattern = lazyregexp.New(`^([\d*/,-]+ +){4}`)
+	requestPattern = lazyregexp.New(`^(\$ )?(curl|grpcurl|GET|POST|PUT)\s`)
 )
 
 // parseRelay reads the word app, a command or a request. The last two may follow a period, such as "every 5m".

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -48,7 +48,7 @@ const AbsentFires = "fires"
 // A trial reads the alarm for up to twice its time, in steps of at most two seconds.
 const minAlarmTime, maxAlarmTime = time.Second, time.Hour
 
-var metricNamePattern = regexp.MustCompile(`^[a-zA-Z_:][a-zA-Z0-9_:]*$`)
+var metricNamePattern = lazyregexp.New(`^[a-zA-Z_:][a-zA-Z0-9_:]*$`)
 
 // AlarmRules returns the manifest's alarm and the rules of its key "or", with their defaults. It returns nil without an alarm.
 func AlarmRules(m Manifest) (rules []Alarm) {

@@ -5,18 +5,18 @@ import (
 	"maps"
 	"net/http"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
 // streamNamePattern matches a valid JetStream stream name (see
 // https://docs.nats.io/nats-concepts/jetstream/streams). The name's length is checked separately. With a length
 // limit, the pattern would take a millisecond to compile, and every process compiles it at startup.
-var streamNamePattern = regexp.MustCompile(`^[^\s.*>/\\]+$`)
+var streamNamePattern = lazyregexp.New(`^[^\s.*>/\\]+$`)
 
 const maxStreamNameLength = 255
 

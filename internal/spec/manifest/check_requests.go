@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
@@ -19,11 +19,11 @@ func httpMethods() []string {
 
 var (
 	// variableNamePattern matches a name that can follow a dot in a template.
-	variableNamePattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	variableNamePattern = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`)
 	// headerNamePattern matches a valid HTTP header name (a "token" in RFC 9110, section 5.6.2).
-	headerNamePattern = regexp.MustCompile("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
+	headerNamePattern = lazyregexp.New("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
 	// grpcMethodPattern matches the full name of a service, a slash, and the name of a method.
-	grpcMethodPattern = regexp.MustCompile(`^\w+(\.\w+)*/\w+$`)
+	grpcMethodPattern = lazyregexp.New(`^\w+(\.\w+)*/\w+$`)
 )
 
 // checkPlaceOrderRequests checks the requests of place and abort, which may use the values named in savedBefore.

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"maps"
 	"net"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -78,7 +78,7 @@ func EventsDueAt(m Manifest, name string) map[string][]string {
 }
 
 // destinationNamePattern allows only what a template can spell as a field.
-var destinationNamePattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`)
+var destinationNamePattern = lazyregexp.New(`^[A-Za-z][A-Za-z0-9_]*$`)
 
 func checkDestinations(t Target, f *problemList) {
 	switch {

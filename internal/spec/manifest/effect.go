@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -44,9 +44,9 @@ type Effect struct {
 	Times int
 }
 
-var effectPattern = regexp.MustCompile(`^(insert|adjust|set|delete|ignore) ([^\s.=]+)(?:\.([^\s.=]+)(?: ?= ?(\S.*))?)?(?: x([1-9]\d{0,3}))?$`)
+var effectPattern = lazyregexp.New(`^(insert|adjust|set|delete|ignore) ([^\s.=]+)(?:\.([^\s.=]+)(?: ?= ?(\S.*))?)?(?: x([1-9]\d{0,3}))?$`)
 
-var callPattern = regexp.MustCompile(`^call (\w+)(?: (/[^\s?]*))?(?: x([1-9]\d{0,3}))?$`)
+var callPattern = lazyregexp.New(`^call (\w+)(?: (/[^\s?]*))?(?: x([1-9]\d{0,3}))?$`)
 
 // ParseEffect reads what [Effect.String] writes.
 func ParseEffect(text string) (Effect, error) {

@@ -3,10 +3,10 @@ package manifest
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -99,7 +99,7 @@ func SplitToken(token string) (operation, order string) {
 // OperationKey returns the manifest key of an operation.
 func OperationKey(name string) string { return yamlfile.JoinKey("operations", name) }
 
-var operationNamePattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,39}$`)
+var operationNamePattern = lazyregexp.New(`^[A-Za-z][A-Za-z0-9_-]{0,39}$`)
 
 // IsOperationName reports whether an operation may have the name. The reserved words have a meaning in `after`, or on the
 // standard input of an app.

@@ -2,12 +2,13 @@ package manifest
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // tableNamePattern matches a table as SQL spells it, with or without its schema. One of its two groups has the table's name.
-var tableNamePattern = regexp.MustCompile(`^(?:(?:"[^"]+"|[\pL_][\pL\d_$]*)\.)?(?:"([^"]+)"|([\pL_][\pL\d_$]*))$`)
+var tableNamePattern = lazyregexp.New(`^(?:(?:"[^"]+"|[\pL_][\pL\d_$]*)\.)?(?:"([^"]+)"|([\pL_][\pL\d_$]*))$`)
 
 // OutboxTables returns the tables of [Manifest.Outbox] as PostgreSQL stores their names, and without their schemas.
 func (m Manifest) OutboxTables() (tables []string) {

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
@@ -232,7 +232,7 @@ func (a App) usesInOrders(vary func(a *Addresses, word string)) bool {
 }
 
 // savedNamePattern matches the use of a saved value in a template.
-var savedNamePattern = regexp.MustCompile(`\.Saved\.(\w+)`)
+var savedNamePattern = lazyregexp.New(`\.Saved\.(\w+)`)
 
 // SavedNamesIn returns the names of the saved values that a template uses.
 func SavedNamesIn(text string) (names []string) {

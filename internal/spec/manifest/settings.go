@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
@@ -161,12 +161,12 @@ func (u settingsUser) forTrial(name, value string) string {
 }
 
 var (
-	redisPasswordPattern = regexp.MustCompile(`(?i)(REDIS|VALKEY)_PASS(WORD)?$`)
-	redisLoginPattern    = regexp.MustCompile(`^(rediss?://).*@`)
-	addressPattern       = regexp.MustCompile(`(?i)(?:://(?:[^/\s]*@)?(?:tcp\()?|\bhost=|\bserver=|@tcp\()([^/?\s;)]+)|^([\w.-]*[a-z][\w.-]*:\d{2,5}(?:,.*)?|[\d.]{7,}:\d+)$`)
-	hostVariablePattern  = regexp.MustCompile(`(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)=[\w.-]*[a-z.][\w.-]*$`)
+	redisPasswordPattern = lazyregexp.New(`(?i)(REDIS|VALKEY)_PASS(WORD)?$`)
+	redisLoginPattern    = lazyregexp.New(`^(rediss?://).*@`)
+	addressPattern       = lazyregexp.New(`(?i)(?:://(?:[^/\s]*@)?(?:tcp\()?|\bhost=|\bserver=|@tcp\()([^/?\s;)]+)|^([\w.-]*[a-z][\w.-]*:\d{2,5}(?:,.*)?|[\d.]{7,}:\d+)$`)
+	hostVariablePattern  = lazyregexp.New(`(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)=[\w.-]*[a-z.][\w.-]*$`)
 	// ownAddressPattern matches the name of a variable whose address the process does not dial.
-	ownAddressPattern = regexp.MustCompile(`CORS|ORIGIN|ALLOWED|LISTEN|BIND|PASSWORD$|V(IRTUAL_?)?HOST$|^((APP|HTTP|GRPC|SERVER|API)_)?(HOST|ADDR|ADDRESS)$`)
+	ownAddressPattern = lazyregexp.New(`CORS|ORIGIN|ALLOWED|LISTEN|BIND|PASSWORD$|V(IRTUAL_?)?HOST$|^((APP|HTTP|GRPC|SERVER|API)_)?(HOST|ADDR|ADDRESS)$`)
 )
 
 // ServerIn returns the hosts to which a variable would lead a process, or "".

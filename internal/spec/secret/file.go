@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -92,11 +93,11 @@ func (s Store) Put(name, value string) (template string) {
 	return "{{.Secret." + name + "}}"
 }
 
-var reference = lazily(`\{\{ *\.Secret\.(\w+) *\}\}`)
+var reference = lazyregexp.New(`\{\{ *\.Secret\.(\w+) *\}\}`)
 
 // References returns the places of the templates that refer to a secret.
 func References(text string) (spans []Span) {
-	for _, at := range reference().FindAllStringSubmatchIndex(text, -1) {
+	for _, at := range reference.FindAllStringSubmatchIndex(text, -1) {
 		spans = append(spans, Span{text[at[2]:at[3]], at[0], at[1]})
 	}
 	return spans

@@ -3,9 +3,10 @@ package secret
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // Span is the place of a secret in a text. Name is the field, the header or the variable that has it.
@@ -30,26 +31,26 @@ func Replace(text string, spans []Span, by func(name, value string) string) stri
 
 // Each of these patterns has a name as its first group, and the value in one of the others.
 var (
-	quotedField    = lazily(`([\w.-]+)\]?\\?["']?\s*[:=]\s*(?:"((?:[^"\\]|\\.)*)"|\\"([^"\\]*)\\"|'([^']*)')`)
-	bareField      = lazily(`([\w.-]+?)(?:\]|%5D)?=([^\s"'\\&;]+)`)
-	headerLine     = lazily(`(?i)([\w-]+): *(?:(?:bearer|basic|token|api-?key) +)?([^\s"'\\{\[,)}$][^\s"'\\,)}]*)`)
-	cookieLine     = lazily(`(?i)(cookie|\s-b)(?:: *| +["']?)([\w.-]+=[^\s"'\\;]+(?:; *[\w.-]+=[^\s"'\\;]*)*)`)
-	bearerToken    = lazily(`\b(Bearer) +([^\s"'\\]*[^a-z\s"'\\][^\s"'\\]*)`)
-	longFlag       = lazily(`--([\w-]+) +(?:"([^"]*)"|'([^']*)'|([^\s"'-]\S*))`)
-	curlLogin      = lazily(`(?:^|\s)(-u|--user) +["']?[^\s:"']+:([^\s"'/][^\s"']*)`)
-	multipartField = lazily(`name="([^"]+)"\r\n\r\n([^\r]*)`)
-	xmlElement     = lazily(`<(?:\w+:)?(\w+)[^<>]*>([^<>]+)</`)
+	quotedField    = lazyregexp.New(`([\w.-]+)\]?\\?["']?\s*[:=]\s*(?:"((?:[^"\\]|\\.)*)"|\\"([^"\\]*)\\"|'([^']*)')`)
+	bareField      = lazyregexp.New(`([\w.-]+?)(?:\]|%5D)?=([^\s"'\\&;]+)`)
+	headerLine     = lazyregexp.New(`(?i)([\w-]+): *(?:(?:bearer|basic|token|api-?key) +)?([^\s"'\\{\[,)}$][^\s"'\\,)}]*)`)
+	cookieLine     = lazyregexp.New(`(?i)(cookie|\s-b)(?:: *| +["']?)([\w.-]+=[^\s"'\\;]+(?:; *[\w.-]+=[^\s"'\\;]*)*)`)
+	bearerToken    = lazyregexp.New(`\b(Bearer) +([^\s"'\\]*[^a-z\s"'\\][^\s"'\\]*)`)
+	longFlag       = lazyregexp.New(`--([\w-]+) +(?:"([^"]*)"|'([^']*)'|([^\s"'-]\S*))`)
+	curlLogin      = lazyregexp.New(`(?:^|\s)(-u|--user) +["']?[^\s:"']+:([^\s"'/][^\s"']*)`)
+	multipartField = lazyregexp.New(`name="([^"]+)"\r\n\r\n([^\r]*)`)
+	xmlElement     = lazyregexp.New(`<(?:\w+:)?(\w+)[^<>]*>([^<>]+)</`)
 )
 
 var (
-	addressLogin  = lazily(`://([^\s:/@"']*):([^\s/"']+)@|([\w.-]+):([^\s/"']+)@tcp\(`)
-	webToken      = lazily(`\beyJ[\w-]+\.[\w-]+\.[\w-]*`)
-	selectedToken = lazily(`(?i)'([^']+)' +AS +(\w+)`)
-	template      = lazily(`\{\{"\{\{"\}\}|\{\{.*?\}\}`)
-	variable      = lazily(`\x00|^\$[A-Z_][A-Z\d_]*$|\$\{\w+|^\$\(`)
-	scheme        = lazily(`^[A-Za-z-]+ +`)
-	cookieValue   = lazily(`([\w.-]+)=([^\s;]+)`)
-	urlWord       = lazily(`(?:://([\w-]+)@|://[^/\s]*|[/=]([\w%:+-]+))`)
+	addressLogin  = lazyregexp.New(`://([^\s:/@"']*):([^\s/"']+)@|([\w.-]+):([^\s/"']+)@tcp\(`)
+	webToken      = lazyregexp.New(`\beyJ[\w-]+\.[\w-]+\.[\w-]*`)
+	selectedToken = lazyregexp.New(`(?i)'([^']+)' +AS +(\w+)`)
+	template      = lazyregexp.New(`\{\{"\{\{"\}\}|\{\{.*?\}\}`)
+	variable      = lazyregexp.New(`\x00|^\$[A-Z_][A-Z\d_]*$|\$\{\w+|^\$\(`)
+	scheme        = lazyregexp.New(`^[A-Za-z-]+ +`)
+	cookieValue   = lazyregexp.New(`([\w.-]+)=([^\s;]+)`)
+	urlWord       = lazyregexp.New(`(?:://([\w-]+)@|://[^/\s]*|[/=]([\w%:+-]+))`)
 )
 
 // escapedBraces is how a template writes two opening braces.
@@ -60,7 +61,7 @@ func Unescape(value string) string { return strings.ReplaceAll(value, escapedBra
 
 // withoutTemplates keeps all positions, and has zero bytes for each template.
 func withoutTemplates(text string) string {
-	return template().ReplaceAllStringFunc(text, func(t string) string {
+	return template.ReplaceAllStringFunc(text, func(t string) string {
 		if t == escapedBraces {
 			return strings.Repeat("!", len(t))
 		}
@@ -71,21 +72,21 @@ func withoutTemplates(text string) string {
 // InText finds the secrets in a URL, a body or a command. A variable or a template is none.
 func InText(text string) (spans []Span) {
 	text = withoutTemplates(text)
-	for _, pattern := range []*regexp.Regexp{cookieLine(), quotedField(), bareField(), headerLine(), bearerToken(), longFlag(), curlLogin(), multipartField(), xmlElement()} {
+	for _, pattern := range []*lazyregexp.Regexp{cookieLine, quotedField, bareField, headerLine, bearerToken, longFlag, curlLogin, multipartField, xmlElement} {
 		spans = append(spans, namedSecrets(pattern, text, 0, maxNesting)...)
 	}
-	for _, at := range addressLogin().FindAllStringSubmatchIndex(text, -1) {
+	for _, at := range addressLogin.FindAllStringSubmatchIndex(text, -1) {
 		user, s := text[max(at[2], at[6]):max(at[3], at[7])], Span{"password", max(at[4], at[8]), max(at[5], at[9])}
 		if text[s.Start:s.End] != user { // guest:guest hides nothing
 			spans = append(spans, s)
 		}
 	}
-	for _, at := range selectedToken().FindAllStringSubmatchIndex(text, -1) {
+	for _, at := range selectedToken.FindAllStringSubmatchIndex(text, -1) {
 		if name := text[at[4]:at[5]]; isSecretField(name, text[at[2]:at[3]]) {
 			spans = append(spans, Span{name, at[2], at[3]})
 		}
 	}
-	for _, at := range webToken().FindAllStringIndex(text, -1) {
+	for _, at := range webToken.FindAllStringIndex(text, -1) {
 		spans = append(spans, Span{"token", at[0], at[1]})
 	}
 	return onlyLiterals(text, spans)
@@ -94,7 +95,7 @@ func InText(text string) (spans []Span) {
 // maxNesting is how deep a field may be inside the values of others, as an argument of GraphQL is inside JSON.
 const maxNesting = 3
 
-func namedSecrets(pattern *regexp.Regexp, text string, offset, depth int) (spans []Span) {
+func namedSecrets(pattern *lazyregexp.Regexp, text string, offset, depth int) (spans []Span) {
 	for _, at := range pattern.FindAllStringSubmatchIndex(text, -1) {
 		group := 4 + slices.IndexFunc(at[4:], func(i int) bool { return i >= 0 })
 		name, start, end := fieldName(text[at[2]:at[3]]), at[group], at[group+1]
@@ -121,7 +122,7 @@ func fieldName(written string) string {
 
 func onlyLiterals(text string, spans []Span) []Span {
 	return slices.DeleteFunc(spans, func(s Span) bool {
-		return variable().MatchString(text[s.Start:s.End]) || isPlaceholder(text[s.Start:s.End])
+		return variable.MatchString(text[s.Start:s.End]) || isPlaceholder(text[s.Start:s.End])
 	})
 }
 
@@ -140,11 +141,11 @@ func InHeader(name, value string) (spans []Span) {
 	text := withoutTemplates(value)
 	switch {
 	case strings.EqualFold(name, "Cookie") && text != value:
-		for _, at := range cookieValue().FindAllStringSubmatchIndex(text, -1) {
+		for _, at := range cookieValue.FindAllStringSubmatchIndex(text, -1) {
 			spans = append(spans, Span{text[at[2]:at[3]], at[4], at[5]})
 		}
 	case classOf(name) >= maybeSecret:
-		spans = []Span{{name, len(scheme().FindString(text)), len(text)}}
+		spans = []Span{{name, len(scheme.FindString(text)), len(text)}}
 	default:
 		return InText(value)
 	}
@@ -155,7 +156,7 @@ func InHeader(name, value string) (spans []Span) {
 func InSetting(name, value string) []Span {
 	text, spans := withoutTemplates(value), InText(value)
 	if strings.Contains(text, "://") { // the path of a webhook is its key
-		for _, at := range urlWord().FindAllStringSubmatchIndex(text, -1) {
+		for _, at := range urlWord.FindAllStringSubmatchIndex(text, -1) {
 			if start, end := max(at[2], at[4]), max(at[3], at[5]); start >= 0 && looksRandom(text[start:end]) {
 				spans = append(spans, Span{name, start, end})
 			}

@@ -2,17 +2,12 @@ package secret
 
 import (
 	"encoding/base64"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"unicode"
-)
 
-// lazily compiles a pattern at its first use, because the roles of each trial start this binary too.
-func lazily(pattern string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
-}
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+)
 
 // nameClass is what a name says about its value. A later class is more likely to be a secret.
 type nameClass int
@@ -25,32 +20,32 @@ const (
 )
 
 var (
-	wordBoundary = lazily(`([a-z0-9])([A-Z])|[^A-Za-z0-9]+`)
-	plainName    = lazily(`IDEMPOT|^(OLD)?PWD$|(ROUTING|BINDING|PARTITION|STREAM|QUEUE|CACHE|LOCK|MESSAGE|EVENT|ORDER|ORDERING|PRIMARY|PUBLIC|DEDUP\w*)_?KEYS?$|` +
+	wordBoundary = lazyregexp.New(`([a-z0-9])([A-Z])|[^A-Za-z0-9]+`)
+	plainName    = lazyregexp.New(`IDEMPOT|^(OLD)?PWD$|(ROUTING|BINDING|PARTITION|STREAM|QUEUE|CACHE|LOCK|MESSAGE|EVENT|ORDER|ORDERING|PRIMARY|PUBLIC|DEDUP\w*)_?KEYS?$|` +
 		`(^|_)(TTL|EXPIR\w*|LIFETIME|TIMEOUT|MS|SECONDS|MINUTES|HOURS|DAYS|LENGTH|ROUNDS|ALGORITHM|PREFIX|ISSUER|AUDIENCE|REALM|TOPICS?|QUEUES?|EXCHANGE|STREAM|SUBJECT|` +
 		`GROUP|TABLE|HOST|PORT|PATH|FILE|DIR|SOCK|NAME|USER|USERNAME|EMAIL|TYPE|MODE|METHOD|DRIVER|PROVIDER|ENABLED|VERSION|(DE)?SERIALIZER|CONVERTER)$`)
-	secretName = lazily(`(PASSW(OR)?D(_?(\d|CONFIRM\w*|AGAIN|REPEAT))?|PASSPHRASE|PASSCODE|(^|_)(PASS|PWD?)|SECRET|TOKEN|[CX]SRF|JWT|CREDENTIALS?|AUTHORIZATION|COOKIE|` +
+	secretName = lazyregexp.New(`(PASSW(OR)?D(_?(\d|CONFIRM\w*|AGAIN|REPEAT))?|PASSPHRASE|PASSCODE|(^|_)(PASS|PWD?)|SECRET|TOKEN|[CX]SRF|JWT|CREDENTIALS?|AUTHORIZATION|COOKIE|` +
 		`(API|ACCESS|SECRET|PRIVATE|AUTH)_?KEYS?)$`)
-	possibleName = lazily(`SECRET|PASSW|TOKEN|(^|_)(KEYS?|AUTH|AUTHENTICATION|SESSION|SESSIONID|SIG|SIGNATURE|SALT|PEPPER|PRIVATE)(_|$)`)
+	possibleName = lazyregexp.New(`SECRET|PASSW|TOKEN|(^|_)(KEYS?|AUTH|AUTHENTICATION|SESSION|SESSIONID|SIG|SIGNATURE|SALT|PEPPER|PRIVATE)(_|$)`)
 
-	placeholder  = lazily(`(?i)^(|true|false|null|none|yes|no|on|off|\d{1,3}|\*+|bearer|basic|outboxtest|string!?)$|not-a-secret`)
-	filePath     = lazily(`^(\.{1,2}/|~/|/[a-z._-]+/)\S*$|^[\w./-]+\.(pem|key|json|crt|p12|jks|txt)$`)
-	identifier   = lazily(`^(?:[A-Z]?[a-z]+\d{0,2}[_.:/ -]?)+$|^[A-Z_]+$`)
-	alphanumeric = lazily(`[A-Za-z0-9]{10,}`)
+	placeholder  = lazyregexp.New(`(?i)^(|true|false|null|none|yes|no|on|off|\d{1,3}|\*+|bearer|basic|outboxtest|string!?)$|not-a-secret`)
+	filePath     = lazyregexp.New(`^(\.{1,2}/|~/|/[a-z._-]+/)\S*$|^[\w./-]+\.(pem|key|json|crt|p12|jks|txt)$`)
+	identifier   = lazyregexp.New(`^(?:[A-Z]?[a-z]+\d{0,2}[_.:/ -]?)+$|^[A-Z_]+$`)
+	alphanumeric = lazyregexp.New(`[A-Za-z0-9]{10,}`)
 )
 
 // upperSnakeCase returns X_API_KEY for x-apiKey.
 func upperSnakeCase(name string) string {
-	return strings.ToUpper(strings.Trim(wordBoundary().ReplaceAllString(name, "${1}_$2"), "_"))
+	return strings.ToUpper(strings.Trim(wordBoundary.ReplaceAllString(name, "${1}_$2"), "_"))
 }
 
 func classOf(name string) nameClass {
 	switch upper := upperSnakeCase(name); {
-	case plainName().MatchString(upper) && name != "pwd" && name != "Pwd": // in capitals, it is the shell's folder
+	case plainName.MatchString(upper) && name != "pwd" && name != "Pwd": // in capitals, it is the shell's folder
 		return neverSecret
-	case secretName().MatchString(upper):
+	case secretName.MatchString(upper):
 		return surelySecret
-	case possibleName().MatchString(upper):
+	case possibleName.MatchString(upper):
 		return maybeSecret
 	}
 	return unspecific
@@ -66,10 +61,10 @@ func isSecretSetting(name, value string) bool {
 		return true
 	}
 	switch class := classOf(name); {
-	case class == neverSecret, filePath().MatchString(value):
+	case class == neverSecret, filePath.MatchString(value):
 		return false
 	case class == maybeSecret: // orders.created is the key of something else
-		isQualifiedName := identifier().MatchString(value) && strings.ContainsAny(value, ".:")
+		isQualifiedName := identifier.MatchString(value) && strings.ContainsAny(value, ".:")
 		return isDistinctive(value) && !isQualifiedName
 	case class == unspecific:
 		return looksRandom(value) && !strings.Contains(value, " ") && !strings.HasSuffix(upperSnakeCase(name), "_ID")
@@ -80,7 +75,7 @@ func isSecretSetting(name, value string) bool {
 // isPlaceholder reports whether a value is a switch, or one that outboxtest has made up.
 func isPlaceholder(value string) bool {
 	password, isLogin := basicPassword(value)
-	return placeholder().MatchString(value) || isLogin && strings.Contains(strings.ToLower(password), "not-a-secret")
+	return placeholder.MatchString(value) || isLogin && strings.Contains(strings.ToLower(password), "not-a-secret")
 }
 
 // basicPassword decodes the credentials of HTTP's basic authentication.
@@ -93,10 +88,10 @@ func basicPassword(value string) (_ string, isLogin bool) {
 // looksRandom reports whether a value has a word that nobody would choose as a name.
 func looksRandom(value string) bool {
 	const longWord, minDigits = 20, 3
-	return slices.ContainsFunc(alphanumeric().FindAllString(value, -1), func(word string) bool {
+	return slices.ContainsFunc(alphanumeric.FindAllString(value, -1), func(word string) bool {
 		letters := strings.Join(strings.FieldsFunc(word, unicode.IsDigit), "")
 		if len(word) >= longWord {
-			return letters != "" && !identifier().MatchString(strings.TrimRight(word, "V0123456789"))
+			return letters != "" && !identifier.MatchString(strings.TrimRight(word, "V0123456789"))
 		}
 		return len(word)-len(letters) >= minDigits && letters != strings.ToLower(letters) && letters != strings.ToUpper(letters)
 	})
@@ -109,7 +104,7 @@ func isDistinctive(value string) bool {
 	if len(slices.Compact(slices.Sorted(slices.Values([]byte(value))))) < minDifferentBytes {
 		return false
 	}
-	isWords := identifier().MatchString(value) && !strings.ContainsFunc(value, unicode.IsDigit)
+	isWords := identifier.MatchString(value) && !strings.ContainsFunc(value, unicode.IsDigit)
 	if isWords || !strings.ContainsFunc(value, unicode.IsLetter) {
 		return len(value) >= minLengthOfWords
 	}

@@ -42,14 +42,14 @@ func (s *Set) Add(name, value string) {
 // partsOf returns what a service may show of a value: a line of a key, one cookie, or the value after decoding.
 func partsOf(value string) (parts []string) {
 	if !strings.Contains(value, "\n") {
-		parts = []string{value, scheme().ReplaceAllString(value, "")}
+		parts = []string{value, scheme.ReplaceAllString(value, "")}
 	}
 	for line := range strings.Lines(strings.ReplaceAll(value, `\n`, "\n")) {
 		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "-----") {
 			parts = append(parts, line)
 		}
 	}
-	for _, cookie := range cookieValue().FindAllStringSubmatch(value, -1) {
+	for _, cookie := range cookieValue.FindAllStringSubmatch(value, -1) {
 		parts = append(parts, cookie[2])
 	}
 	if password, isLogin := basicPassword(value); isLogin {
@@ -76,7 +76,7 @@ func (s *Set) AddSpans(text string, spans []Span) {
 func (s *Set) DropNames(isName func(string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.nameByForm, func(form, _ string) bool { return identifier().MatchString(form) && isName(form) })
+	maps.DeleteFunc(s.nameByForm, func(form, _ string) bool { return identifier.MatchString(form) && isName(form) })
 }
 
 // Forms returns all texts that are masked, the longest first.

@@ -4,13 +4,15 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 var (
-	settingsFileName = lazily(`^\.env($|[.-]|rc$)|\.env$`)
-	exampleFileName  = lazily(`example|sample|template|dist`)
+	settingsFileName = lazyregexp.New(`^\.env($|[.-]|rc$)|\.env$`)
+	exampleFileName  = lazyregexp.New(`example|sample|template|dist`)
 	// assignment is lenient, because each library reads such a file in its own way, and one bad line must not expose the others.
-	assignment = lazily("(?m)^\ufeff?" + `[ \t]*(?:export +)?([\w.-]+)[ \t]*[=:][ \t]*` +
+	assignment = lazyregexp.New("(?m)^\ufeff?" + `[ \t]*(?:export +)?([\w.-]+)[ \t]*[=:][ \t]*` +
 		`(?:"((?:[^"\\]|\\[\s\S])*)"|'([^']*)'|\x60([^\x60]*)\x60|(-----BEGIN[\s\S]*?-----END.*)|(.*?)(?:[ \t]+#.*)?$)`)
 )
 
@@ -19,10 +21,10 @@ func (s *Set) AddSettingsFiles(dir string) {
 	entries, _ := os.ReadDir(dir) // the service cannot load what cannot be read
 	var private, examples []setting
 	for _, e := range entries {
-		if !settingsFileName().MatchString(e.Name()) {
+		if !settingsFileName.MatchString(e.Name()) {
 			continue
 		}
-		if text, _ := readSmallFile(os.DirFS(dir), e.Name()); exampleFileName().MatchString(e.Name()) {
+		if text, _ := readSmallFile(os.DirFS(dir), e.Name()); exampleFileName.MatchString(e.Name()) {
 			examples = append(examples, settingsIn(text)...)
 		} else {
 			private = append(private, settingsIn(text)...)
@@ -39,7 +41,7 @@ func (s *Set) AddSettingsFiles(dir string) {
 type setting struct{ name, value string }
 
 func settingsIn(text string) (settings []setting) {
-	for _, groups := range assignment().FindAllStringSubmatch(text, -1) {
+	for _, groups := range assignment.FindAllStringSubmatch(text, -1) {
 		settings = append(settings, setting{groups[1], strings.TrimSpace(strings.Join(groups[2:], ""))})
 	}
 	return settings

@@ -2,11 +2,11 @@ package sqlfile
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/sqltext"
 )
 
@@ -15,18 +15,18 @@ const accountPart = "(?:`[^`]*`|'[^']*'|\"[^\"]*\"|[\\w.%$-]+)"
 
 // All but the first of these patterns match the result of [mysqlStatement.text].
 var (
-	definerPattern = regexp.MustCompile(`(?i)^definer\s*=\s*` + accountPart + `(?:\s*\(\s*\)|\s*@\s*` + accountPart + `)?`)
+	definerPattern = lazyregexp.New(`(?i)^definer\s*=\s*` + accountPart + `(?:\s*\(\s*\)|\s*@\s*` + accountPart + `)?`)
 	// beyondDatabasePattern matches a statement about databases, accounts or the server.
-	beyondDatabasePattern = regexp.MustCompile(`^((create (or replace )?|drop )(database|schema)|(create (or replace )?|alter |drop |rename )(user|role|server|resource group)|` +
+	beyondDatabasePattern = lazyregexp.New(`^((create (or replace )?|drop )(database|schema)|(create (or replace )?|alter |drop |rename )(user|role|server|resource group)|` +
 		`grant|revoke|set (password|role|default role)|flush|install|uninstall|alter instance|change (master|replication)|` +
 		`(start|stop) (all )?(slaves?|replicas?|group_replication)|reset|purge|shutdown|restart|kill) `)
 	// serverSettingPattern matches a SET for the whole server. A dump also turns off the binary log, which the ledger reads.
-	serverSettingPattern    = regexp.MustCompile(`^set ((.*, )?((global|persist|persist_only) |@ @(global|persist|persist_only)\.)|.*sql_log_bin)`)
-	mysqlTablespacePattern  = regexp.MustCompile(`^(create|alter|drop) (undo )?tablespace `)
-	mysqlTransactionPattern = regexp.MustCompile(`^(begin (work )?$|(start transaction|commit|rollback|savepoint|release|xa) )`)
-	createDatabasePattern   = regexp.MustCompile(`^create (?:or replace )?(?:database|schema) (?:if not exists )?(\S+)`)
+	serverSettingPattern    = lazyregexp.New(`^set ((.*, )?((global|persist|persist_only) |@ @(global|persist|persist_only)\.)|.*sql_log_bin)`)
+	mysqlTablespacePattern  = lazyregexp.New(`^(create|alter|drop) (undo )?tablespace `)
+	mysqlTransactionPattern = lazyregexp.New(`^(begin (work )?$|(start transaction|commit|rollback|savepoint|release|xa) )`)
+	createDatabasePattern   = lazyregexp.New(`^create (?:or replace )?(?:database|schema) (?:if not exists )?(\S+)`)
 	// alterMySQLDatabasePattern has a group that is empty if the statement names no database.
-	alterMySQLDatabasePattern = regexp.MustCompile(`^alter (?:database|schema) (?:(?:default|character|charset|collate) |(\S+))`)
+	alterMySQLDatabasePattern = lazyregexp.New(`^alter (?:database|schema) (?:(?:default|character|charset|collate) |(\S+))`)
 )
 
 // ReadMySQL is like [Read] for a file that the mysql client would read. It leaves out Down sections, DEFINER clauses, and

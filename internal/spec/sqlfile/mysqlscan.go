@@ -1,20 +1,20 @@
 package sqlfile
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/sqltext"
 )
 
 var (
 	// blockMarkerPattern matches the comments with which goose and sql-migrate enclose a statement that has semicolons.
-	blockMarkerPattern = regexp.MustCompile(`(?i)^--\s*\+(?:goose|migrate)\s+statement(begin|end)\b`)
-	delimiterPattern   = regexp.MustCompile("^(?:(?i:delimiter)|\\\\d)[ \t]+['\"`]?([^\\s'\"`]+).*")
+	blockMarkerPattern = lazyregexp.New(`(?i)^--\s*\+(?:goose|migrate)\s+statement(begin|end)\b`)
+	delimiterPattern   = lazyregexp.New("^(?:(?i:delimiter)|\\\\d)[ \t]+['\"`]?([^\\s'\"`]+).*")
 	// lineCommandPattern matches a command of the mysql client, which needs no delimiter at the end of its line.
-	lineCommandPattern = regexp.MustCompile(`^(?i:(?:use|source)[ \t]|\\)`)
+	lineCommandPattern = lazyregexp.New(`^(?i:(?:use|source)[ \t]|\\)`)
 	// nextDefinitionPattern matches what follows the last semicolon of a stored program.
-	nextDefinitionPattern = regexp.MustCompile(`^\s*(?i:create|drop|alter|use|grant)\s`)
+	nextDefinitionPattern = lazyregexp.New(`^\s*(?i:create|drop|alter|use|grant)\s`)
 )
 
 // mysqlToken is a token that is not blank.

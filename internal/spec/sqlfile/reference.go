@@ -2,8 +2,9 @@ package sqlfile
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // ArchiveMagic begins a file of pg_dump --format=custom.
@@ -12,7 +13,7 @@ const ArchiveMagic = "PGDMP"
 // referencePrefix begins a command that no client has, so nothing can take a reference for an empty file.
 const referencePrefix = `\outboxtest-file `
 
-var addsRowsPattern = regexp.MustCompile(`(?im)(^|;)\s*(insert\s|replace\s+into\s|copy\s)`)
+var addsRowsPattern = lazyregexp.New(`(?im)(^|;)\s*(insert\s|replace\s+into\s|copy\s)`)
 
 // Reference returns what stands in for the text of a file that stays on the disk.
 func Reference(name string, checksum uint32) string {

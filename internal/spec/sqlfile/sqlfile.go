@@ -4,10 +4,11 @@
 package sqlfile
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // Kind says how a statement has to be sent.
@@ -50,36 +51,36 @@ type Problem struct {
 
 var (
 	// sectionMarkerPattern matches the comments of goose, sql-migrate, dbmate, node-pg-migrate and tern that begin a section.
-	sectionMarkerPattern = regexp.MustCompile(`(?i)^--\s*(?:(?:\+goose\s+|\+migrate\s+|migrate:)(up|down)\b|(up|down) migration\s*$|-- create above / drop below ----)`)
+	sectionMarkerPattern = lazyregexp.New(`(?i)^--\s*(?:(?:\+goose\s+|\+migrate\s+|migrate:)(up|down)\b|(up|down) migration\s*$|-- create above / drop below ----)`)
 	// aboutDatabasePattern matches a statement about a database by its name. The trial's database has another name, and
 	// no other database may be touched.
-	aboutDatabasePattern = regexp.MustCompile(
+	aboutDatabasePattern = lazyregexp.New(
 		`(?i)^((create|drop) database|comment on database|alter database .* owner to|(grant|revoke) [a-z, ]* on database)[ "]`)
-	createDatabaseQueryPattern = regexp.MustCompile(`(?i)^select 'create database `)
-	alterDatabasePattern       = regexp.MustCompile(`(?i)^alter database[ "]`)
-	copyFromStdinPattern       = regexp.MustCompile(`(?i)^copy .* from stdin\b`)
-	transactionControlPattern  = regexp.MustCompile(`(?i)^(begin|start transaction|commit|end|rollback|abort|savepoint|release|prepare transaction)\b`)
+	createDatabaseQueryPattern = lazyregexp.New(`(?i)^select 'create database `)
+	alterDatabasePattern       = lazyregexp.New(`(?i)^alter database[ "]`)
+	copyFromStdinPattern       = lazyregexp.New(`(?i)^copy .* from stdin\b`)
+	transactionControlPattern  = lazyregexp.New(`(?i)^(begin|start transaction|commit|end|rollback|abort|savepoint|release|prepare transaction)\b`)
 	// aboutServerPattern matches a statement that would outlast the run and reach other trials, or another server. The
 	// copies of a database have none of its subscriptions anyway.
-	aboutServerPattern = regexp.MustCompile(`(?i)^(alter system|(create|alter|drop|comment on) subscription)\b`)
-	alterSystemPattern = regexp.MustCompile(`(?i)^alter system set ?"?([\w.]+)`)
-	tablespacePattern  = regexp.MustCompile(`(?i)^(create|drop) tablespace\b`)
+	aboutServerPattern = lazyregexp.New(`(?i)^(alter system|(create|alter|drop|comment on) subscription)\b`)
+	alterSystemPattern = lazyregexp.New(`(?i)^alter system set ?"?([\w.]+)`)
+	tablespacePattern  = lazyregexp.New(`(?i)^(create|drop) tablespace\b`)
 	// newerDumpPattern matches what pg_dump writes for its own version. An older server refuses it, and no schema depends on it.
-	newerDumpPattern = regexp.MustCompile(
+	newerDumpPattern = lazyregexp.New(
 		`(?i)^(set (transaction_timeout = 0|default_toast_compression = '?\w+'?)$|select \* from pg_catalog\.pg_restore_(relation|attribute)_stats\()`)
 	// roleInDatabasePattern matches a role's setting for one database. Its group is the clause that names the database.
-	roleInDatabasePattern = regexp.MustCompile(`(?i)^alter\s+(?:role|user)\s+(?:"[^"]+"|[^\s"]+)\s+(in\s+database\s+(?:"[^"]+"|[^\s"]+))`)
-	roleDefinitionPattern = regexp.MustCompile(`(?i)^create (role|user|group) `)
-	userMappingPattern    = regexp.MustCompile(`(?i)^create user mapping `)
+	roleInDatabasePattern = lazyregexp.New(`(?i)^alter\s+(?:role|user)\s+(?:"[^"]+"|[^\s"]+)\s+(in\s+database\s+(?:"[^"]+"|[^\s"]+))`)
+	roleDefinitionPattern = lazyregexp.New(`(?i)^create (role|user|group) `)
+	userMappingPattern    = lazyregexp.New(`(?i)^create user mapping `)
 	// privilegePattern matches a statement that only gives or takes rights. Its group is the list of roles.
-	privilegePattern = regexp.MustCompile(`(?i)^(?:alter \w+ [^,]*?(?:\(.*\) )?owner to|(?:grant|revoke|alter default privileges) .* (?:to|from)) ` +
+	privilegePattern = lazyregexp.New(`(?i)^(?:alter \w+ [^,]*?(?:\(.*\) )?owner to|(?:grant|revoke|alter default privileges) .* (?:to|from)) ` +
 		`([^ ,]+(?: ?, ?[^ ,]+)*)(?: with .*| cascade| restrict)?$`)
-	renameOwnerColumnPattern      = regexp.MustCompile(`(?i) rename (\w+ )?owner to `)
-	defaultPrivilegesOwnerPattern = regexp.MustCompile(`(?i)^alter default privileges .*?\bfor (?:role|user) ([^ ,]+)`)
-	createPublicSchemaPattern     = regexp.MustCompile(`(?i)^create schema "?public"?$`)
+	renameOwnerColumnPattern      = lazyregexp.New(`(?i) rename (\w+ )?owner to `)
+	defaultPrivilegesOwnerPattern = lazyregexp.New(`(?i)^alter default privileges .*?\bfor (?:role|user) ([^ ,]+)`)
+	createPublicSchemaPattern     = lazyregexp.New(`(?i)^create schema "?public"?$`)
 	// dispensableInDumpPattern matches what pg_dump --clean begins with, and a policy, which may be for a role that does not exist.
-	dispensableInDumpPattern = regexp.MustCompile(`^(DROP |ALTER (FOREIGN )?(TABLE|DOMAIN|PUBLICATION) .* DROP |SELECT pg_catalog\.lo_unlink|(CREATE|COMMENT ON) POLICY )`)
-	createRolePattern        = regexp.MustCompile(`(?i)\bcreate\s+(?:role|user|group)\s+("[^"]+"|\w+)`)
+	dispensableInDumpPattern = lazyregexp.New(`^(DROP |ALTER (FOREIGN )?(TABLE|DOMAIN|PUBLICATION) .* DROP |SELECT pg_catalog\.lo_unlink|(CREATE|COMMENT ON) POLICY )`)
+	createRolePattern        = lazyregexp.New(`(?i)\bcreate\s+(?:role|user|group)\s+("[^"]+"|\w+)`)
 )
 
 // Read returns what to send for a file. It leaves out Down sections, statements about databases and about the server,

@@ -3,12 +3,12 @@ package ledger
 import (
 	"bytes"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // minIDLength is the length from which a value is not equal to another by chance.
@@ -16,11 +16,11 @@ const minIDLength = 16
 
 var (
 	// longWordPattern matches the words of a message that may be generated ids, in any format of the message.
-	longWordPattern = regexp.MustCompile(`[0-9A-Za-z][0-9A-Za-z_-]{15,}`)
+	longWordPattern = lazyregexp.New(`[0-9A-Za-z][0-9A-Za-z_-]{15,}`)
 	// timePattern matches a word that is a time, or that may be one.
-	timePattern = regexp.MustCompile(`^(\d+$|\d{4}-\d\d-\d\d)`)
+	timePattern = lazyregexp.New(`^(\d+$|\d{4}-\d\d-\d\d)`)
 	// tracingColumnPattern matches a column whose id is meant to be new in each attempt.
-	tracingColumnPattern = regexp.MustCompile(`(?i)trace|span|correlation|causation`)
+	tracingColumnPattern = lazyregexp.New(`(?i)trace|span|correlation|causation`)
 )
 
 // findUnequalCopies returns the events whose id only names their order, and whose messages differ. The manifest's id

@@ -3,16 +3,16 @@ package ledger
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // deadLetterNamePattern matches the usual names of the places to which consumers copy what they cannot handle. Only the
 // name tells such a place from an archive, or from the queue of a service that the trial does not run.
-var deadLetterNamePattern = regexp.MustCompile(`(?i)dead|dl[qtx]|park|poison|[._-]errors?$|^(errors?|failed)$`)
+var deadLetterNamePattern = lazyregexp.New(`(?i)dead|dl[qtx]|park|poison|[._-]errors?$|^(errors?|failed)$`)
 
 // readDeadLetters reads the queues of limits.dead-letters. It reads the other queues only at the end of a trial that lacks
 // an effect, because a look into a queue marks its messages as redelivered.

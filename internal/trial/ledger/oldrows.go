@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -39,13 +40,13 @@ type oldResult struct {
 
 var (
 	// oneTablePattern has groups for a query's start, its table, its condition and its end.
-	oneTablePattern = regexp.MustCompile(`(?is)^(\s*select\s[^;]*?\sfrom\s+([\w."]+)(?:\s+(?:as\s+)?\w+)??)(?:\s+where\s([^;]+?))?(\s+(?:group|order)\s+by\s[^;]+)?[\s;]*$`)
+	oneTablePattern = lazyregexp.New(`(?is)^(\s*select\s[^;]*?\sfrom\s+([\w."]+)(?:\s+(?:as\s+)?\w+)??)(?:\s+where\s([^;]+?))?(\s+(?:group|order)\s+by\s[^;]+)?[\s;]*$`)
 	// acrossRowsPattern matches what lets one row decide whether another is returned.
-	acrossRowsPattern = regexp.MustCompile(`(?i)\b(limit|offset|fetch|over|having|distinct\s+on|min|max)\b`)
-	plainCountPattern = regexp.MustCompile(`(?i)^\s*select\s+count\([*\w]+\)\s+from\s`)
+	acrossRowsPattern = lazyregexp.New(`(?i)\b(limit|offset|fetch|over|having|distinct\s+on|min|max)\b`)
+	plainCountPattern = lazyregexp.New(`(?i)^\s*select\s+count\([*\w]+\)\s+from\s`)
 	tokenPattern      = regexp.MustCompile(`\bo\d{1,5}\b`)
-	wholeTokenPattern = regexp.MustCompile(`^o[1-9]\d{0,4}$`)
-	numberPattern     = regexp.MustCompile(`^\d*$`)
+	wholeTokenPattern = lazyregexp.New(`^o[1-9]\d{0,4}$`)
+	numberPattern     = lazyregexp.New(`^\d*$`)
 )
 
 // ReadOldRows reads a fresh copy of the template. A query that fails has no old rows: the app may still have to create its table,

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/database/engines"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
@@ -104,9 +104,9 @@ func (q query) errorThat(what, fix string) error {
 
 var (
 	// multiTableKeywordPattern is a pattern for the SQL keywords with which a query may read more than one table.
-	multiTableKeywordPattern = regexp.MustCompile(`(?i)\b(join|union|intersect|except|with|lateral|exists)\b|\(\s*select\b`)
-	fromKeywordPattern       = regexp.MustCompile(`(?i)\bfrom\b`)
-	endOfFromClausePattern   = regexp.MustCompile(`(?i)\b(where|order|group|limit)\b`)
+	multiTableKeywordPattern = lazyregexp.New(`(?i)\b(join|union|intersect|except|with|lateral|exists)\b|\(\s*select\b`)
+	fromKeywordPattern       = lazyregexp.New(`(?i)\bfrom\b`)
+	endOfFromClausePattern   = lazyregexp.New(`(?i)\b(where|order|group|limit)\b`)
 )
 
 // OrderTable returns the table that the manifest's `committed` query reads. The table name is written as the

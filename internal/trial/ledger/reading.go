@@ -3,11 +3,11 @@ package ledger
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"regexp"
 	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -91,7 +91,7 @@ func (r *Snapshot) toHistoryLedgers() []properties.Ledger {
 
 // idOrTimestampPattern is a pattern for the values that may differ each time an event is published: generated ids,
 // dates, and Unix timestamps.
-var idOrTimestampPattern = regexp.MustCompile(`(?i)[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}|\b[0-9a-f]{16,}\b|\d{4}-\d\d-\d\d[T ]\d\d:\d\d[0-9:.,+Z-]*|\b\d{10,}(\.\d+)?\b`)
+var idOrTimestampPattern = lazyregexp.New(`(?i)[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}|\b[0-9a-f]{16,}\b|\d{4}-\d\d-\d\d[T ]\d\d:\d\d[0-9:.,+Z-]*|\b\d{10,}(\.\d+)?\b`)
 
 // contentHash returns a hash of the message's topic and body. The hash ignores generated ids and timestamps.
 func contentHash(m broker.Message) string {
@@ -100,7 +100,7 @@ func contentHash(m broker.Message) string {
 }
 
 // idLikePattern matches a number, a ULID or a similar token as a whole.
-var idLikePattern = regexp.MustCompile(`[\w-]+`)
+var idLikePattern = lazyregexp.New(`[\w-]+`)
 
 // contentHashWithoutID is like [contentHash], but also ignores the event's own id. It returns "" if that makes no difference.
 func contentHashWithoutID(m broker.Message, eventID string) string {

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -34,7 +34,7 @@ func NewRowNames(committedQuery string, hasFaults bool) *RowNames {
 }
 
 // firstColumnPattern matches a query whose first result is a plain column, which it may cast to text.
-var firstColumnPattern = regexp.MustCompile(`(?i)^\s*select\s+(?:distinct\s+)?(?:(?:\w+|"[^"]+")\.)?(\w+|"[^"]+")(?:::text)?(?:\s*,|\s+(?:as|from)\b)`)
+var firstColumnPattern = lazyregexp.New(`(?i)^\s*select\s+(?:distinct\s+)?(?:(?:\w+|"[^"]+")\.)?(\w+|"[^"]+")(?:::text)?(?:\s*,|\s+(?:as|from)\b)`)
 
 func firstColumnOf(query string) string {
 	groups := firstColumnPattern.FindStringSubmatch(query)

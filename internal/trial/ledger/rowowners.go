@@ -4,11 +4,12 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // Owner is the order to which a row belongs.
@@ -129,7 +130,7 @@ func preferCalls(calls []*call, matches func(*call) bool) []*call {
 	return calls
 }
 
-var uuidPattern = regexp.MustCompile(`^[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$`)
+var uuidPattern = lazyregexp.New(`^[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$`)
 
 // normalizeRowID spells a UUID as PostgreSQL does. In any other id, the case matters.
 func normalizeRowID(id string) string {

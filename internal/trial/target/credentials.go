@@ -1,10 +1,10 @@
 package target
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -12,7 +12,7 @@ const credentialName = `[\w-]*(?:token|secret|passw|key|credential|session|auth|
 
 // credentialPattern matches a JSON field or a parameter that is named like a credential, a bearer token, the password in a
 // URL, and a JSON Web Token. Its groups hold what comes before the secret.
-var credentialPattern = regexp.MustCompile(`(?i)("` + credentialName + `"\s*:\s*")(?:[^"\\]|\\.)+|(\\"` + credentialName + `\\"\s*:\s*\\")[^"\\]+|(` +
+var credentialPattern = lazyregexp.New(`(?i)("` + credentialName + `"\s*:\s*")(?:[^"\\]|\\.)+|(\\"` + credentialName + `\\"\s*:\s*\\")[^"\\]+|(` +
 	credentialName + `=|\bbearer )[^\s&"]+|(://[^\s/:"]+:)[^\s/@"]+@|\beyJ[\w-]+\.[\w.-]*`)
 
 // excerptWithoutCredentials is [exchange.excerpt] for the body of a request that may have worked. Such a body can hold a

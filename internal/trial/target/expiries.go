@@ -4,7 +4,6 @@ import (
 	"context"
 	_ "embed"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"syscall"
@@ -15,17 +14,18 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // redisNamePattern matches the name, the command or the image of a server that speaks the protocol of Redis.
-var redisNamePattern = regexp.MustCompile(`(?i)redis|valkey|keydb|dragonfly`)
+var redisNamePattern = lazyregexp.New(`(?i)redis|valkey|keydb|dragonfly`)
 
 // redisImagePattern matches the images of those servers, but not that of a proxy such as redis-cluster-proxy.
-var redisImagePattern = regexp.MustCompile(`(^|/)(redis|redis-stack|redis-stack-server|valkey|keydb|dragonfly)([:@][^/]*)?$`)
+var redisImagePattern = lazyregexp.New(`(^|/)(redis|redis-stack|redis-stack-server|valkey|keydb|dragonfly)([:@][^/]*)?$`)
 
 const redisPort = 6379
 
-var redisPIDPattern = regexp.MustCompile(`(?m)^process_id:(\d+)`)
+var redisPIDPattern = lazyregexp.New(`(?m)^process_id:(\d+)`)
 
 //go:embed expiries.lua
 var expiriesScript string

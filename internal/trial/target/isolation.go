@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/url"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -22,6 +21,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/destination/driver"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
@@ -222,7 +222,7 @@ func (s *isolation) describeRefused() string {
 }
 
 // missingDatabasePattern matches the errors of MySQL that name a database which may not exist.
-var missingDatabasePattern = regexp.MustCompile(`Unknown database '([^']+)'|Table '([^'.]+)\.[^']+' doesn't exist`)
+var missingDatabasePattern = lazyregexp.New(`Unknown database '([^']+)'|Table '([^'.]+)\.[^']+' doesn't exist`)
 
 // fixForUnreplacedName returns the fix if a log shows that the server has seen another name than the trial's database has.
 func (s *isolation) fixForUnreplacedName(log string) string {

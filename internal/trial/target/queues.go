@@ -2,13 +2,14 @@ package target
 
 import (
 	"context"
-	"regexp"
 
 	"github.com/gomodule/redigo/redis"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // queueCommandPattern matches a line of Redis's statistics, which count the commands in scripts too.
-var queueCommandPattern = regexp.MustCompile(`(?m)^cmdstat_(xadd|lpush|rpush):`)
+var queueCommandPattern = lazyregexp.New(`(?m)^cmdstat_(xadd|lpush|rpush):`)
 
 // ServicesWithQueues names each Redis among the side services in which something has been added to a list or a stream.
 func (g *Group) ServicesWithQueues(ctx context.Context) (names []string) {

@@ -2,19 +2,19 @@ package har
 
 import (
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 var (
-	secretName    = regexp.MustCompile(`(?i)auth|token|session|secret|[cx]srf|api.?key`)
-	forgeryToken  = regexp.MustCompile(`(?i)[cx]srf|authenticity|verification.?token`)
-	loginToken    = regexp.MustCompile(`(?i)^(authorization|(x-)?([a-z]+-)?(access|auth|session|id).?token|x-token|x-session(-id)?)$`)
-	sessionCookie = regexp.MustCompile(`(?i)sess|sid$|auth|token|jwt`)
+	secretName    = lazyregexp.New(`(?i)auth|token|session|secret|[cx]srf|api.?key`)
+	forgeryToken  = lazyregexp.New(`(?i)[cx]srf|authenticity|verification.?token`)
+	loginToken    = lazyregexp.New(`(?i)^(authorization|(x-)?([a-z]+-)?(access|auth|session|id).?token|x-token|x-session(-id)?)$`)
+	sessionCookie = lazyregexp.New(`(?i)sess|sid$|auth|token|jwt`)
 )
 
 // isCredential reports whether a value seems to tell the service who is calling.

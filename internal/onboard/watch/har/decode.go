@@ -9,10 +9,10 @@ import (
 	"io"
 	"net/url"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
@@ -49,7 +49,7 @@ type entry struct {
 
 type pair struct{ Name, Value string }
 
-var methodPattern = regexp.MustCompile(`^[A-Z-]+$`)
+var methodPattern = lazyregexp.New(`^[A-Z-]+$`)
 
 func (e entry) isFromFile() bool { return e.line > 0 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
@@ -81,10 +82,10 @@ func (f *flows) addSources(i int, c *call) {
 }
 
 var (
-	digit       = regexp.MustCompile(`\d`)
-	hiddenInput = regexp.MustCompile(`name="([\w-]+)"[^<>]*? (?:value|content)="([^"]+)"`)
-	notInName   = regexp.MustCompile(`[^A-Za-z0-9]+`)
-	idSuffix    = regexp.MustCompile(`(?i)(uu)?ids?$|s$`)
+	digit       = lazyregexp.New(`\d`)
+	hiddenInput = lazyregexp.New(`name="([\w-]+)"[^<>]*? (?:value|content)="([^"]+)"`)
+	notInName   = lazyregexp.New(`[^A-Za-z0-9]+`)
+	idSuffix    = lazyregexp.New(`(?i)(uu)?ids?$|s$`)
 )
 
 // fieldsOf lists the values that a rule can save from an answer.

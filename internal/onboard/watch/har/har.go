@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
@@ -162,7 +162,7 @@ func kindsWithRows(entries []entry) map[string]bool {
 	return hasRowsByKind
 }
 
-var logoutPath = regexp.MustCompile(`(?i)/(log|sign)[_-]?out/?$`)
+var logoutPath = lazyregexp.New(`(?i)/(log|sign)[_-]?out/?$`)
 
 // whyLeftOut returns "" for an entry that can be sent again.
 func (e entry) whyLeftOut(hasRowsByKind map[string]bool) string {
@@ -187,7 +187,7 @@ func (e entry) whyLeftOut(hasRowsByKind map[string]bool) string {
 }
 
 // browserHeader matches the headers that describe the client or the connection. Cookies are added back one by one.
-var browserHeader = regexp.MustCompile(`(?i)^(:.*|sec-.*|accept-.*|x-forwarded-.*|x-b3-.*|postman-token|host|referer|user-agent|cookie|content-length|` +
+var browserHeader = lazyregexp.New(`(?i)^(:.*|sec-.*|accept-.*|x-forwarded-.*|x-b3-.*|postman-token|host|referer|user-agent|cookie|content-length|` +
 	`content-encoding|transfer-encoding|connection|proxy-.*|keep-alive|te|expect|cache-control|pragma|priority|dnt|upgrade-insecure-requests|` +
 	`if-none-match|if-modified-since|traceparent|tracestate|baggage|sentry-trace)$`)
 
@@ -215,7 +215,7 @@ func (e entry) toRequest() manifest.Request {
 	return r
 }
 
-var loginPath = regexp.MustCompile(`(?i)/(log_?-?in|sign_?-?in|sessions?|o?auth\w*|token)\b`)
+var loginPath = lazyregexp.New(`(?i)/(log_?-?in|sign_?-?in|sessions?|o?auth\w*|token)\b`)
 
 // isLikeLogin reports whether the call sends a password, or goes where a login does.
 func (c *call) isLikeLogin() bool {

@@ -1,11 +1,11 @@
 package har
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 const (
@@ -14,9 +14,9 @@ const (
 )
 
 var (
-	credentialHeader = regexp.MustCompile(`(?i)^(authorization|cookie|set-cookie)$`)
-	redactedValue    = regexp.MustCompile(`(?i)redacted|obfuscated|\*{3}|^$`)
-	accessTokenName  = regexp.MustCompile(`(?i)^((access|auth|bearer|jwt|id)_?)?token$|^(jwt|access)$`)
+	credentialHeader = lazyregexp.New(`(?i)^(authorization|cookie|set-cookie)$`)
+	redactedValue    = lazyregexp.New(`(?i)redacted|obfuscated|\*{3}|^$`)
+	accessTokenName  = lazyregexp.New(`(?i)^((access|auth|bearer|jwt|id)_?)?token$|^(jwt|access)$`)
 )
 
 func isRedacted(h pair) bool {

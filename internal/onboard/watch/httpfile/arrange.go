@@ -2,18 +2,18 @@ package httpfile
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 var (
-	endsLogin   = regexp.MustCompile(`(?i)/((log|sign)[_-]?out|refresh[_-]?token|(auth|token)/(refresh|revoke)|(change|reset)[_-]?password)$`)
-	accountName = regexp.MustCompile(`(?i)mail|user|login|name|phone`)
+	endsLogin   = lazyregexp.New(`(?i)/((log|sign)[_-]?out|refresh[_-]?token|(auth|token)/(refresh|revoke)|(change|reset)[_-]?password)$`)
+	accountName = lazyregexp.New(`(?i)mail|user|login|name|phone`)
 )
 
 // arrange divides the calls into the setup and the writes. Which write creates the order, only the service can show.

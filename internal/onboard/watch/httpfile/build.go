@@ -8,20 +8,20 @@ import (
 	"fmt"
 	"net/url"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 var (
-	targetParts      = regexp.MustCompile(`(?s)^(?:(\w+)://)?([^/?#]*)([^#]*)`)
-	includedFile     = regexp.MustCompile(`^<(?:@\w*)?\s+(.*\S)`)
-	transportHeader  = regexp.MustCompile(`^(Content-Length|Accept-Encoding|Connection|Transfer-Encoding)$`)
-	plainBasicLogin  = regexp.MustCompile(`^Basic +([^ :\x00]+)[ :]+([^\x00]*)$`)
-	formSpace        = regexp.MustCompile(`\s*([&=])\s*`)
-	graphQLVariables = regexp.MustCompile(`(?s)\s*\n\s*\n\s*(\{\s*".*)$`)
+	targetParts      = lazyregexp.New(`(?s)^(?:(\w+)://)?([^/?#]*)([^#]*)`)
+	includedFile     = lazyregexp.New(`^<(?:@\w*)?\s+(.*\S)`)
+	transportHeader  = lazyregexp.New(`^(Content-Length|Accept-Encoding|Connection|Transfer-Encoding)$`)
+	plainBasicLogin  = lazyregexp.New(`^Basic +([^ :\x00]+)[ :]+([^\x00]*)$`)
+	formSpace        = lazyregexp.New(`\s*([&=])\s*`)
+	graphQLVariables = lazyregexp.New(`(?s)\s*\n\s*\n\s*(\{\s*".*)$`)
 )
 
 // build turns the text of a call into its request and its address.

@@ -3,10 +3,11 @@ package httpfile
 import (
 	"fmt"
 	"hash/crc32"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 const (
@@ -17,8 +18,8 @@ const (
 )
 
 var (
-	number     = regexp.MustCompile(`\d+`)
-	timeOffset = regexp.MustCompile(` (-?\d{1,4}) ([yMwdhms])$`)
+	number     = lazyregexp.New(`\d+`)
+	timeOffset = lazyregexp.New(` (-?\d{1,4}) ([yMwdhms])$`)
 )
 
 // dynamicValue returns the value of a variable such as $uuid. Most get a sample, because init finds out by itself which

@@ -5,19 +5,20 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // environmentFile has a private twin for secrets, which is not read.
 const environmentFile, sharedEnvironment = "http-client.env.json", "$shared"
 
 var (
-	localAddress = regexp.MustCompile(`localhost|127\.0\.0\.1`)
-	localName    = regexp.MustCompile(`(?i)local|dev|default|test`)
+	localAddress = lazyregexp.New(`localhost|127\.0\.0\.1`)
+	localName    = lazyregexp.New(`(?i)local|dev|default|test`)
 	// jsonExtra matches a string in its group, a comment, or a comma at the end of an object, which editors allow.
-	jsonExtra = regexp.MustCompile(`("(?:[^"\\]|\\.)*")|//.*|(?s:/\*.*?\*/)|,(\s*\})`)
+	jsonExtra = lazyregexp.New(`("(?:[^"\\]|\\.)*")|//.*|(?s:/\*.*?\*/)|,(\s*\})`)
 )
 
 // readEnvironment reads the nearest environment file in the requests' folder or above it.

@@ -1,22 +1,22 @@
 package httpfile
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 var (
-	idInPath = regexp.MustCompile(`/(\d|[^v/?][^/?]*\d|\x00|[{:<])`)
+	idInPath = lazyregexp.New(`/(\d|[^v/?][^/?]*\d|\x00|[{:<])`)
 	// pastedID matches an id from an earlier database, or a place for one such as {id}.
-	pastedID     = regexp.MustCompile(`^(\d[\w-]*|[\w-]{2,}\d[\w-]*|[^v]\d[\w-]*|\{[\w-]+\}|:\w+|<[\w-]+>|[A-Z_]*ID[A-Z_]*)$`)
-	idField      = regexp.MustCompile(`(?i)^(.+?)_?ids?$`)
-	plural       = regexp.MustCompile(`(ies|y|es|e|s)$`)
-	creatingVerb = regexp.MustCompile(`(?i)/(create|add|new|place)/?$`)
-	tokenName    = regexp.MustCompile(`(?i)token|jwt`)
+	pastedID     = lazyregexp.New(`^(\d[\w-]*|[\w-]{2,}\d[\w-]*|[^v]\d[\w-]*|\{[\w-]+\}|:\w+|<[\w-]+>|[A-Z_]*ID[A-Z_]*)$`)
+	idField      = lazyregexp.New(`(?i)^(.+?)_?ids?$`)
+	plural       = lazyregexp.New(`(ies|y|es|e|s)$`)
+	creatingVerb = lazyregexp.New(`(?i)/(create|add|new|place)/?$`)
+	tokenName    = lazyregexp.New(`(?i)token|jwt`)
 )
 
 func (c *call) path() string {

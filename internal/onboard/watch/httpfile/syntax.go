@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // block is the text of one request, with its variables not yet replaced.
@@ -26,15 +28,15 @@ type definition struct {
 var (
 	separator      = regexp.MustCompile(`(?m)^[ \t]*###.*`)
 	script         = regexp.MustCompile(`(?ms)^[ \t]*[<>]\s*\{%.*?(%\}|\z)`)
-	storedValue    = regexp.MustCompile(`(?m)client\.global\.set\(\s*["']([^"']+)["']\s*,\s*([^;\n]*)\)`)
-	nameLine       = regexp.MustCompile(`^(?:#+|//)\s*@name[\s=]+(\S+)`)
-	definitionLine = regexp.MustCompile(`^@([^\s=]+)\s*=\s*(.*)$`)
-	requestLine    = regexp.MustCompile(`^(?:([A-Z]{3,}|(?i:get|post|put|patch|delete|curl))\s+(.+)|((?:https?://|/|\{\{).*))$`)
-	httpVersion    = regexp.MustCompile(`(^|\s+)HTTP/[\d.]+( \(.*\))?$`)
-	headerLine     = regexp.MustCompile(`^([\w.-]+)\s*:\s*(.*)$`)
-	commentLine    = regexp.MustCompile(`^\s*(#|//)`)
+	storedValue    = lazyregexp.New(`(?m)client\.global\.set\(\s*["']([^"']+)["']\s*,\s*([^;\n]*)\)`)
+	nameLine       = lazyregexp.New(`^(?:#+|//)\s*@name[\s=]+(\S+)`)
+	definitionLine = lazyregexp.New(`^@([^\s=]+)\s*=\s*(.*)$`)
+	requestLine    = lazyregexp.New(`^(?:([A-Z]{3,}|(?i:get|post|put|patch|delete|curl))\s+(.+)|((?:https?://|/|\{\{).*))$`)
+	httpVersion    = lazyregexp.New(`(^|\s+)HTTP/[\d.]+( \(.*\))?$`)
+	headerLine     = lazyregexp.New(`^([\w.-]+)\s*:\s*(.*)$`)
+	commentLine    = lazyregexp.New(`^\s*(#|//)`)
 	// responseLine matches a handler in a file, a file for the response, and a link to an earlier response.
-	responseLine = regexp.MustCompile(`^(>>!?|<>) |^> .*\.js$`)
+	responseLine = lazyregexp.New(`^(>>!?|<>) |^> .*\.js$`)
 )
 
 // split finds the requests and the definitions.
@@ -80,7 +82,7 @@ func (r *reader) readBlock(b *block, lines []string, firstLine int) {
 	}
 }
 
-var continuedTarget = regexp.MustCompile(`^\s*[?&]|^\s+(/|HTTP/|[\w.-]+=)`)
+var continuedTarget = lazyregexp.New(`^\s*[?&]|^\s+(/|HTTP/|[\w.-]+=)`)
 
 // addLine takes a line after the request line. The body begins at the first line that is no header, even without an empty one.
 func (b *block) addLine(whole string) {

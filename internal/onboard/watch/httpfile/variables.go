@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
@@ -20,12 +20,12 @@ const mark = "\x00"
 var errTooLarge = fmt.Errorf("it is larger than %d KiB", maxTextBytes>>10)
 
 var (
-	variableUse = regexp.MustCompile(`\{\{[^{}\n]+\}\}`)
-	notInName   = regexp.MustCompile(`[^A-Za-z0-9]+`)
+	variableUse = lazyregexp.New(`\{\{[^{}\n]+\}\}`)
+	notInName   = lazyregexp.New(`[^A-Za-z0-9]+`)
 	// placeholder matches the value of a variable that the user is meant to fill in.
-	placeholder      = regexp.MustCompile(`(?i)^(|<[^<>]*>|\.\.\.|(your|paste|replace)[ _-].*|.*[_-]here)$`)
-	bodyExpression   = regexp.MustCompile(`^response\.body(?:\.\$|\.\*)?((?:\.[\w-]+|\[\d+\]|\["[\w-]+"\])*)$`)
-	headerExpression = regexp.MustCompile(`^response\.headers\.(?:valueOf\(")?([\w-]+)(?:"\))?$`)
+	placeholder      = lazyregexp.New(`(?i)^(|<[^<>]*>|\.\.\.|(your|paste|replace)[ _-].*|.*[_-]here)$`)
+	bodyExpression   = lazyregexp.New(`^response\.body(?:\.\$|\.\*)?((?:\.[\w-]+|\[\d+\]|\["[\w-]+"\])*)$`)
+	headerExpression = lazyregexp.New(`^response\.headers\.(?:valueOf\(")?([\w-]+)(?:"\))?$`)
 )
 
 func toTemplate(text string) string {

@@ -2,18 +2,18 @@ package infer
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 var (
-	pendingQueryPattern = regexp.MustCompile(`(?is)^\s*SELECT count\(\*\) FROM (\S+)(?:\s+WHERE\s+(.*?))?[\s;]*$`)
-	orPattern           = regexp.MustCompile(`(?i)\bOR\b`)
-	creationNamePattern = regexp.MustCompile(`(?i)creat|insert|enqueue|occur`)
+	pendingQueryPattern = lazyregexp.New(`(?is)^\s*SELECT count\(\*\) FROM (\S+)(?:\s+WHERE\s+(.*?))?[\s;]*$`)
+	orPattern           = lazyregexp.New(`(?i)\bOR\b`)
+	creationNamePattern = lazyregexp.New(`(?i)creat|insert|enqueue|occur`)
 	// laterTimeNamePattern matches a time that a failed attempt may move, although a run without faults does not show that.
-	laterTimeNamePattern = regexp.MustCompile(`(?i)updat|modif|chang|last|next|due|until|avail|visib|sched|run|retry|attempt|lock|claim|expir|after`)
+	laterTimeNamePattern = lazyregexp.New(`(?i)updat|modif|chang|last|next|due|until|avail|visib|sched|run|retry|attempt|lock|claim|expir|after`)
 )
 
 // AlarmForRow returns the manifest's key alarm for one outbox row, from its insert and its later changes. The manifest's own pending

@@ -2,14 +2,14 @@ package infer
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
-var kindNamePattern = regexp.MustCompile(`(?i)type|event|kind|pattern|name|action`)
+var kindNamePattern = lazyregexp.New(`(?i)type|event|kind|pattern|name|action`)
 
 // separateOthers divides the messages into those that a trial is to judge, and the others. The argument isFromOutbox may
 // be nil. A message that has no row is judged too if it has an event's topic, order and id, because it is a dual write.
@@ -72,7 +72,7 @@ func comparison(f fieldrule.Field, operator string) string {
 	return f.Rule + " " + operator + " " + f.Value
 }
 
-var plainValuePattern = regexp.MustCompile(`^[\w./:-]+$`)
+var plainValuePattern = lazyregexp.New(`^[\w./:-]+$`)
 
 // constantFields returns the fields that have the same value in all events.
 func constantFields(events []event) []fieldrule.Field {

@@ -2,11 +2,11 @@ package infer
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // pendingBehindCursor returns the query for an outbox that is a log. No row of the log changes when its event is out.
@@ -74,4 +74,4 @@ func whereKeyOf(cursor Change, positionColumn string) string {
 	return " WHERE " + strings.Join(conditions, " AND ")
 }
 
-var namePattern = regexp.MustCompile(`^[A-Za-z_.:-]+$`)
+var namePattern = lazyregexp.New(`^[A-Za-z_.:-]+$`)

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
@@ -54,8 +54,8 @@ func excludeKinds(events []event, others []Message) Key {
 }
 
 var (
-	typeNamePattern     = regexp.MustCompile(`^(x|ce|cloudevents:?|detail)?((event|message|msg)(type|name|kind)?|type|kind|typeid|action|op|operation|pattern|subject)$`)
-	sequenceNamePattern = regexp.MustCompile(`(?i)(seq|sequence|version|revision)(_?(number|no|nr|num))?$`)
+	typeNamePattern     = lazyregexp.New(`^(x|ce|cloudevents:?|detail)?((event|message|msg)(type|name|kind)?|type|kind|typeid|action|op|operation|pattern|subject)$`)
+	sequenceNamePattern = lazyregexp.New(`(?i)(seq|sequence|version|revision)(_?(number|no|nr|num))?$`)
 )
 
 // isTypeField goes by the name. A status also differs between operations, but it tells the order's state and not what happened.

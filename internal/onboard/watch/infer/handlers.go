@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -107,7 +107,7 @@ func (st *Study) isEffectOfHandler(e manifest.Effect) bool {
 	})
 }
 
-var queueNamePattern = regexp.MustCompile(`(?i)outbox|cursor|checkpoint|offset|queue|worker`)
+var queueNamePattern = lazyregexp.New(`(?i)outbox|cursor|checkpoint|offset|queue|worker`)
 
 // NameHandlers gives each effect of the operations a name. It returns the values of handlers.effects, and of each operation's events.
 func NameHandlers(f manifest.Footprint) (lineByName map[string]string, namesByOperation map[string][]string) {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -141,10 +142,10 @@ func isCountable(c cell) bool {
 }
 
 var (
-	stateLikePattern  = regexp.MustCompile(`(?i)status|state|stage|phase|type|kind|action`)
-	enumValuePattern  = regexp.MustCompile(`^[A-Za-z][A-Za-z_. -]{0,79}$`)
-	sideTablePattern  = regexp.MustCompile(`(?i)audit|histor|log(s|$|_)|idempot|request|cache|search|stats|queue|job|notif`)
-	bookkeepingColumn = regexp.MustCompile(`(?i)updated|modified|changed|version|revision`)
+	stateLikePattern  = lazyregexp.New(`(?i)status|state|stage|phase|type|kind|action`)
+	enumValuePattern  = lazyregexp.New(`^[A-Za-z][A-Za-z_. -]{0,79}$`)
+	sideTablePattern  = lazyregexp.New(`(?i)audit|histor|log(s|$|_)|idempot|request|cache|search|stats|queue|job|notif`)
+	bookkeepingColumn = lazyregexp.New(`(?i)updated|modified|changed|version|revision`)
 )
 
 // isSameInEveryTrial reports whether a value that two orders had will be there in another database too. The date, the

@@ -2,11 +2,11 @@ package infer
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // pending returns the query that counts the rows whose events are not out yet. All rows must have ended in the same way.
@@ -42,9 +42,9 @@ func bestCommonMark(rows []Change, versionsOf func(Change) []Change) (mark, bool
 }
 
 var (
-	markNamePattern  = regexp.MustCompile(`(?i)status|state|publish|sent|process|deliver|dispatch|done|complet`)
-	stateNamePattern = regexp.MustCompile(`(?i)status|state`)
-	wordPattern      = regexp.MustCompile(`^[A-Za-z_]+$`)
+	markNamePattern  = lazyregexp.New(`(?i)status|state|publish|sent|process|deliver|dispatch|done|complet`)
+	stateNamePattern = lazyregexp.New(`(?i)status|state`)
+	wordPattern      = lazyregexp.New(`^[A-Za-z_]+$`)
 )
 
 // finalMarks returns the columns to which the last update of a row gave a value of a new kind. A claim comes before

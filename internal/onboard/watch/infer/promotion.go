@@ -2,18 +2,18 @@ package infer
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 var (
-	rightPattern = regexp.MustCompile(`(?i)(admin|staff|superuser|verified|confirmed|activated|enabled|(^|_|is)active)$`)
-	rolePattern  = regexp.MustCompile(`(?i)^(user_?)?roles?$`)
+	rightPattern = lazyregexp.New(`(?i)(admin|staff|superuser|verified|confirmed|activated|enabled|(^|_|is)active)$`)
+	rolePattern  = lazyregexp.New(`(?i)^(user_?)?roles?$`)
 	// roleWordPattern matches the last word of USER, ROLE_USER or {user}.
-	roleWordPattern = regexp.MustCompile(`[A-Za-z]+(\W*)$`)
+	roleWordPattern = lazyregexp.New(`[A-Za-z]+(\W*)$`)
 )
 
 // Promotion returns the statement that makes a new account a verified administrator, or "". The account is the row with one

@@ -3,9 +3,10 @@ package infer
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // queryForm says how a query shows that an operation has committed.
@@ -47,8 +48,8 @@ type query struct {
 }
 
 var (
-	numberPattern     = regexp.MustCompile(`^-?\d+(\.\d+)?$`)
-	memberNamePattern = regexp.MustCompile(`^[A-Za-z_][\w.-]*$`)
+	numberPattern     = lazyregexp.New(`^-?\d+(\.\d+)?$`)
+	memberNamePattern = lazyregexp.New(`^[A-Za-z_][\w.-]*$`)
 )
 
 // maxCountedNumber limits the rows that a query returns for one order.

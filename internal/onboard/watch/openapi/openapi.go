@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // UsualPaths lists where frameworks serve the document: FastAPI, springdoc, ASP.NET, NestJS, swag, Quarkus, Django and others.
@@ -16,7 +18,7 @@ func UsualPaths() []string {
 
 var (
 	parameter = regexp.MustCompile(`\{[^{}]*\}`)
-	template  = regexp.MustCompile(`\{\{.*?\}\}`)
+	template  = lazyregexp.New(`\{\{.*?\}\}`)
 )
 
 // Uncovered returns the writing routes that none of the requests takes. Routes and requests have the form "POST /orders".

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -25,8 +26,8 @@ var (
 	ErrTooLarge = errors.New("the OpenAPI document is larger than 32 MiB; cut it down to the routes that matter, or give those with --request")
 
 	versionPattern = regexp.MustCompile(`^["']?\s*:\s*["']?[23]`)
-	prefixPattern  = regexp.MustCompile(`["'](Token|JWT)["' ]`)
-	originPattern  = regexp.MustCompile(`^([\w{}]*:)?//[^/]*`)
+	prefixPattern  = lazyregexp.New(`["'](Token|JWT)["' ]`)
+	originPattern  = lazyregexp.New(`^([\w{}]*:)?//[^/]*`)
 )
 
 // Document is what a service says about its routes. It is not safe for concurrent use.

@@ -6,10 +6,10 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -214,7 +214,7 @@ func encode(value any) string {
 	return string(text)
 }
 
-var keyNamePattern = regexp.MustCompile(`(?i)api[-_]?(key|token)s?$`)
+var keyNamePattern = lazyregexp.New(`(?i)api[-_]?(key|token)s?$`)
 
 // IsKeyName reports whether a header or a variable is named like an API key.
 func IsKeyName(name string) bool { return keyNamePattern.MatchString(name) }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // maxValues limits one request, because a few schemas that refer to each other can describe billions of fields.
@@ -115,11 +117,11 @@ func (g *generator) sends(s node, field string) bool {
 const largeSupply = 1_000_000
 
 var (
-	supplyPattern      = regexp.MustCompile(`(?i)stock|balance|available|capacity|limit|credit|on_?hand|total_?(seats|tickets)`)
-	supplyRoutePattern = regexp.MustCompile(`(?i)(product|inventor|stock|catalog)[\w-]*/? (quantity|qty)$`)
-	activePattern      = regexp.MustCompile(`(?i)activ|enabl|avail|accept|agree`)
+	supplyPattern      = lazyregexp.New(`(?i)stock|balance|available|capacity|limit|credit|on_?hand|total_?(seats|tickets)`)
+	supplyRoutePattern = lazyregexp.New(`(?i)(product|inventor|stock|catalog)[\w-]*/? (quantity|qty)$`)
+	activePattern      = lazyregexp.New(`(?i)activ|enabl|avail|accept|agree`)
 	// switchPattern matches an optional field that would delay the event, or make a demo fail on purpose.
-	switchPattern = regexp.MustCompile(`(?i)simulat|fail|delay|schedul|(send|run|deliver)_?at|coupon|promo|discount`)
+	switchPattern = lazyregexp.New(`(?i)simulat|fail|delay|schedul|(send|run|deliver)_?at|coupon|promo|discount`)
 )
 
 func (g *generator) isSupply(name string) bool {

@@ -3,14 +3,14 @@ package request
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-var savedTemplate = regexp.MustCompile(`\{\{\.Saved\.(\w+)\}\}`)
+var savedTemplate = lazyregexp.New(`\{\{\.Saved\.(\w+)\}\}`)
 
 // AsCurl returns a command that [Parse] reads as the HTTP request. The saved values become variables.
 func AsCurl(r manifest.Request, port int) string {

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -24,10 +25,10 @@ type Field struct {
 }
 
 var (
-	anyTemplate = regexp.MustCompile(`\{\{.*?\}\}`)
-	namesOrder  = regexp.MustCompile(`\{\{[^{}]*[ ({]?\.(Order|UUID|Number)\b[^{}]*\}\}`)
-	formField   = regexp.MustCompile(`(?i:Content-Disposition): form-data; name="([^"]*)".*\r\n(?:.+\r\n)*?\r\n((?s:.*?))\r\n--`)
-	pair        = regexp.MustCompile(`(?:--(\w[\w-]*) +|([\w.%\[\]-]+)=)('[^']*'|"[^"]*"|[^&\s'";|]*(?:'\w+)?)|([A-Za-z]\w*[A-Za-z])/([\w-]*\d[\w-]*)`)
+	anyTemplate = lazyregexp.New(`\{\{.*?\}\}`)
+	namesOrder  = lazyregexp.New(`\{\{[^{}]*[ ({]?\.(Order|UUID|Number)\b[^{}]*\}\}`)
+	formField   = lazyregexp.New(`(?i:Content-Disposition): form-data; name="([^"]*)".*\r\n(?:.+\r\n)*?\r\n((?s:.*?))\r\n--`)
+	pair        = lazyregexp.New(`(?:--(\w[\w-]*) +|([\w.%\[\]-]+)=)('[^']*'|"[^"]*"|[^&\s'";|]*(?:'\w+)?)|([A-Za-z]\w*[A-Za-z])/([\w-]*\d[\w-]*)`)
 )
 
 func matches(pattern, text string) bool { return regexp.MustCompile(pattern).MatchString(text) }

@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"mime"
 	"path"
-	"regexp"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 const formBoundary = "outboxtest-form-boundary"
@@ -16,8 +17,8 @@ type formPart struct{ content, fileName, contentType string }
 
 var (
 	// formValue matches a value of --form: a sign for a file, a text with or without quotes, and the options.
-	formValue  = regexp.MustCompile(`(?s)^([@<]?)(?:"((?:[^"\\]|\\.)*)"|(.*?))((?:;\s*(?:type|filename)=.*)?)$`)
-	formOption = regexp.MustCompile(`;\s*(type|filename)="?([^;"]*)`)
+	formValue  = lazyregexp.New(`(?s)^([@<]?)(?:"((?:[^"\\]|\\.)*)"|(.*?))((?:;\s*(?:type|filename)=.*)?)$`)
+	formOption = lazyregexp.New(`;\s*(type|filename)="?([^;"]*)`)
 )
 
 // readFormValue reads a value as curl does: @ uploads a file, and < sends a file's content as a plain field.

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -13,9 +14,9 @@ import (
 const defaultHost = "127.0.0.1:{{.Port}}"
 
 var (
-	hostInURL     = regexp.MustCompile(`^(?i:http://)?([^/?#]*)`)
+	hostInURL     = lazyregexp.New(`^(?i:http://)?([^/?#]*)`)
 	portInHost    = regexp.MustCompile(`:(\d+|\{\{.*\}\})$`)
-	addressHeader = regexp.MustCompile(`(?i)^(host|origin)$`)
+	addressHeader = lazyregexp.New(`(?i)^(host|origin)$`)
 )
 
 // IsLocal reports whether an address is on the machine of the client that used it.

@@ -1,19 +1,19 @@
 package request
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 var (
-	digit          = regexp.MustCompile(`\d`)
-	idInPath       = regexp.MustCompile(`/(\d|[^v/?][^/?]*\d|\{\{)`)
-	orderIDName    = regexp.MustCompile(`(?i)^(order_?)?id$`)
-	transitionName = regexp.MustCompile(`(?i)(status|state|stage|action|command|transition|event|decision|operation)(e?s|_?(id|code|type|name))?$|^(op|to|type|value)$`)
-	passwordName   = regexp.MustCompile(`(?i)passw|passphrase|^pwd?$|client_?secret`)
+	digit          = lazyregexp.New(`\d`)
+	idInPath       = lazyregexp.New(`/(\d|[^v/?][^/?]*\d|\{\{)`)
+	orderIDName    = lazyregexp.New(`(?i)^(order_?)?id$`)
+	transitionName = lazyregexp.New(`(?i)(status|state|stage|action|command|transition|event|decision|operation)(e?s|_?(id|code|type|name))?$|^(op|to|type|value)$`)
+	passwordName   = lazyregexp.New(`(?i)passw|passphrase|^pwd?$|client_?secret`)
 )
 
 // Kind returns what two HTTP requests have in common if they do the same to different orders.
@@ -59,7 +59,7 @@ func HasLoginPath(r manifest.Request) bool {
 	return matches(`(?i)^[^?]*/(log[_-]?in|sign[_-]?in|sessions?|auth|authenticate|(access[_-])?tokens?)/?(\?|$)`, r.HTTP)
 }
 
-var graphQLQuery = regexp.MustCompile(`"query"\s*:\s*"(?:\s|\\[nt])*(?:query\b|\{)`)
+var graphQLQuery = lazyregexp.New(`"query"\s*:\s*"(?:\s|\\[nt])*(?:query\b|\{)`)
 
 // IsWrite reports whether an HTTP request may change something.
 func IsWrite(method, body string) bool {

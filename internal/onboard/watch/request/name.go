@@ -4,19 +4,19 @@ import (
 	"cmp"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 var (
-	graphQLMutation = regexp.MustCompile(`\bmutation\b[^{]*\{(?:\s|\\[nt])*(?:\w+\s*:\s*)?(\w+)`)
-	plainWord       = regexp.MustCompile(`^[A-Za-z][A-Za-z_.-]*$`)
-	wordBoundary    = regexp.MustCompile(`([a-z0-9])([A-Z])`)
-	notInName       = regexp.MustCompile(`[^a-z0-9]+`)
-	chosenAction    = regexp.MustCompile(`(?i)\b(?:status|state|action|command|method|type|event)"?\s*[:=]\s*"?([A-Za-z][\w.-]*)`)
+	graphQLMutation = lazyregexp.New(`\bmutation\b[^{]*\{(?:\s|\\[nt])*(?:\w+\s*:\s*)?(\w+)`)
+	plainWord       = lazyregexp.New(`^[A-Za-z][A-Za-z_.-]*$`)
+	wordBoundary    = lazyregexp.New(`([a-z0-9])([A-Z])`)
+	notInName       = lazyregexp.New(`[^a-z0-9]+`)
+	chosenAction    = lazyregexp.New(`(?i)\b(?:status|state|action|command|method|type|event)"?\s*[:=]\s*"?([A-Za-z][\w.-]*)`)
 )
 
 // OperationName returns a name for the operation that the request makes, which is none of the taken names.

@@ -15,6 +15,7 @@ import (
 	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/syntax"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -37,10 +38,10 @@ type Options struct {
 const runAsCommand = `to run it as a command instead, write sh -c "..."`
 
 var (
-	ownTemplate = regexp.MustCompile(`\{\{ *(?:(?:json|urlquery|urldecode) )?\.[A-Z][\w.]* *\}\}`)
-	requestLine = regexp.MustCompile(`(?s)^([A-Z]+) +((?:/|https?://)(?:\{\{.*?\}\}|\S)*)\s*(.*)$`)
-	ownAddress  = regexp.MustCompile(`^(?i:http://)?(?:(?i:localhost)|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]|\{\{\.Saved\.\w+\}\}|)(?::(\d{1,5})|:\{\{[\w.]+\}\})?([/?][^#]*)?(?:#.*)?$`)
-	localURL    = regexp.MustCompile(`http://(?:localhost|127\.0\.0\.1):(\d{1,5})\b`)
+	ownTemplate = lazyregexp.New(`\{\{ *(?:(?:json|urlquery|urldecode) )?\.[A-Z][\w.]* *\}\}`)
+	requestLine = lazyregexp.New(`(?s)^([A-Z]+) +((?:/|https?://)(?:\{\{.*?\}\}|\S)*)\s*(.*)$`)
+	ownAddress  = lazyregexp.New(`^(?i:http://)?(?:(?i:localhost)|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]|\{\{\.Saved\.\w+\}\}|)(?::(\d{1,5})|:\{\{[\w.]+\}\})?([/?][^#]*)?(?:#.*)?$`)
+	localURL    = lazyregexp.New(`http://(?:localhost|127\.0\.0\.1):(\d{1,5})\b`)
 )
 
 // Parse reads a curl or grpcurl command, a line such as POST /orders {}, or any other command. No error shows a secret.

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -28,12 +28,12 @@ func (v Value) Becoming(template string) Field {
 }
 
 var (
-	pathSegment = regexp.MustCompile(`/([^/\s'"]+)`)
+	pathSegment = lazyregexp.New(`/([^/\s'"]+)`)
 	// namedValue matches a member of JSON, an argument of GraphQL inside a JSON string, or a field of a form.
-	namedValue = regexp.MustCompile(`([\w.%-]+)(?:\\?"?\s*:\s*\[?\s*|=)(?:\\?"([^"\\\s]+)\\?"|([\w%@+!*~.-]+))`)
-	lastWord   = regexp.MustCompile(`\S+$`)
-	numberText = regexp.MustCompile(`^\d+$`)
-	idNames    = regexp.MustCompile(idName + `|(^|_)(ids|code|slug|pk)$`)
+	namedValue = lazyregexp.New(`([\w.%-]+)(?:\\?"?\s*:\s*\[?\s*|=)(?:\\?"([^"\\\s]+)\\?"|([\w%@+!*~.-]+))`)
+	lastWord   = lazyregexp.New(`\S+$`)
+	numberText = lazyregexp.New(`^\d+$`)
+	idNames    = lazyregexp.New(idName + `|(^|_)(ids|code|slug|pk)$`)
 )
 
 // Values lists the values of a request that have no template. A value with a space in it is prose, and is left out.

@@ -5,13 +5,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 var (
 	expansion = regexp.MustCompile(`[\\$]\$|\B\$[A-Za-z_]\w*|\$\{[A-Za-z_]\w*\}|\$\((?:uuidgen[^()]*|date \+%s[%\dN]*)\)`)
 	// quoting matches a shell's escaped character or quoted text. Its group is set for single quotes.
-	quoting = regexp.MustCompile(`(?s)\\.|"(?:[^"\\]|\\.)*"|(\$'(?:[^'\\]|\\.)*'|'[^']*')`)
+	quoting = lazyregexp.New(`(?s)\\.|"(?:[^"\\]|\\.)*"|(\$'(?:[^'\\]|\\.)*'|'[^']*')`)
 )
 
 // replaceVariables puts templates in place of a shell's variables. It leaves a name that the text defines itself: a

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"net/http"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/openapi"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
@@ -23,12 +23,12 @@ type flow struct {
 }
 
 var (
-	referencePattern = regexp.MustCompile(`^(.*?)(uuid|id|sku|code|number|slug|ref|reference)s?$`)
-	notLetterPattern = regexp.MustCompile(`[^a-z]`)
-	parameterPattern = regexp.MustCompile(`\{[^{}]*\}`)
-	verbPattern      = regexp.MustCompile(`(?i)/(create|new|add|open|list|all)?/?$`)
-	pluralPattern    = regexp.MustCompile(`(ies|es|s|e|y)$`)
-	personPattern    = regexp.MustCompile(`(user|customer|buyer|owner|author)$`)
+	referencePattern = lazyregexp.New(`^(.*?)(uuid|id|sku|code|number|slug|ref|reference)s?$`)
+	notLetterPattern = lazyregexp.New(`[^a-z]`)
+	parameterPattern = lazyregexp.New(`\{[^{}]*\}`)
+	verbPattern      = lazyregexp.New(`(?i)/(create|new|add|open|list|all)?/?$`)
+	pluralPattern    = lazyregexp.New(`(ies|es|s|e|y)$`)
+	personPattern    = lazyregexp.New(`(user|customer|buyer|owner|author)$`)
 )
 
 func letters(name string) string { return notLetterPattern.ReplaceAllString(strings.ToLower(name), "") }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/openapi"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // The account exists only in a trial's database. Its password meets the usual rules.
@@ -18,9 +19,9 @@ const userName, userMail, password = "outboxtest", "outboxtest@example.com", "No
 
 var (
 	registrationPattern = regexp.MustCompile(`(?i)/(regist\w+|sign[-_]?up|users?|accounts?)(/create)?/?$`)
-	loginPattern        = regexp.MustCompile(`(?i)(log[-_]?in|sign[-_]?in|tokens?|sessions?|authenticate|/auth|jwt/create)/?$`)
+	loginPattern        = lazyregexp.New(`(?i)(log[-_]?in|sign[-_]?in|tokens?|sessions?|authenticate|/auth|jwt/create)/?$`)
 	// sessionPattern matches a route that could lock the other requests out.
-	sessionPattern = regexp.MustCompile(`(?i)log[-_]?out|sign[-_]?out|password|refresh|revoke|shutdown|reset`)
+	sessionPattern = lazyregexp.New(`(?i)log[-_]?out|sign[-_]?out|password|refresh|revoke|shutdown|reset`)
 )
 
 // account is the user for whom the requests are sent.

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/openapi"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -55,9 +55,9 @@ func (c *call) allNeeds(list []*call) []*call {
 }
 
 var (
-	orderPattern    = regexp.MustCompile(`(?i)(order|checkout|booking|reservation|transfer|purchase)\w*$`)
-	answeredPattern = regexp.MustCompile(`^answered .*? with `)
-	cartPattern     = regexp.MustCompile(`(?i)cart|basket`)
+	orderPattern    = lazyregexp.New(`(?i)(order|checkout|booking|reservation|transfer|purchase)\w*$`)
+	answeredPattern = lazyregexp.New(`^answered .*? with `)
+	cartPattern     = lazyregexp.New(`(?i)cart|basket`)
 )
 
 // likeliestOrder prefers a call with an event. The event of a service without an outbox table may just not have come yet.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // readsLogSQL is true for a session that streams the log. The server notices that its client has left only at the next commit.
@@ -24,8 +24,8 @@ type transaction struct {
 }
 
 var (
-	transactionPattern = regexp.MustCompile(`^([^,]+), ACTIVE`)
-	threadPattern      = regexp.MustCompile(`(?m)^(?:MySQL|MariaDB) thread id (\d+),`)
+	transactionPattern = lazyregexp.New(`^([^,]+), ACTIVE`)
+	threadPattern      = lazyregexp.New(`(?m)^(?:MySQL|MariaDB) thread id (\d+),`)
 )
 
 // openTransactions reads the status text of InnoDB. The table innodb_trx would not do: it is a cache that is refreshed only
@@ -99,7 +99,7 @@ func (d *Database) Backends(ctx context.Context) (list []database.Backend, err e
 
 const waitsForUserLock = "User lock"
 
-var userLockPattern = regexp.MustCompile(`(?i)\bget_lock\s*\(\s*'([^'\\]*)'`)
+var userLockPattern = lazyregexp.New(`(?i)\bget_lock\s*\(\s*'([^'\\]*)'`)
 
 // IsBlockedBy cannot ask who holds a row's lock, because only a cache or the performance schema would tell. A session counts as
 // blocked by the holders if one of them has an open transaction, and it still waits at a second look.

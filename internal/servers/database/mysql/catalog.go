@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // table is what the catalog says of one of the target's tables.
@@ -115,9 +115,9 @@ func (d *Database) Tables(ctx context.Context) (list []database.Table, err error
 }
 
 var (
-	plainNamePattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	plainNamePattern = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`)
 	// reservedWordPattern matches the reserved words that people use as names.
-	reservedWordPattern = regexp.MustCompile(`(?i)^(add|all|before|both|by|call|case|change|check|column|condition|cursor|database|default|delayed|delete|desc|` +
+	reservedWordPattern = lazyregexp.New(`(?i)^(add|all|before|both|by|call|case|change|check|column|condition|cursor|database|default|delayed|delete|desc|` +
 		`describe|empty|exit|explain|from|function|generated|grant|groups?|index|insert|interval|keys?|lag|lead|leave|limit|lines|load|lock|long|match|` +
 		`offset|option|order|out|over|partition|primary|range|rank|reads?|references|release|repeat|replace|require|return|rows?|schema|select|set|signal|` +
 		`sql|stored|system|table|terminated|to|trigger|unique|update|usage|use|values|virtual|when|where|window|write)$`)

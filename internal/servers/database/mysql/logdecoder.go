@@ -1,7 +1,6 @@
 package mysql
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // logPosition is a place in the binary log.
@@ -109,8 +109,8 @@ func (d *logDecoder) addChanges(name string, changes ...outboxrow.Change) {
 }
 
 var (
-	xaPattern       = regexp.MustCompile(`^XA (END|COMMIT|ROLLBACK) (\S+)`)
-	truncatePattern = regexp.MustCompile("(?i)^\\s*truncate\\s+(?:table\\s+)?(?:`?\\w+`?\\.)?`?([^`\\s;]+)")
+	xaPattern       = lazyregexp.New(`^XA (END|COMMIT|ROLLBACK) (\S+)`)
+	truncatePattern = lazyregexp.New("(?i)^\\s*truncate\\s+(?:table\\s+)?(?:`?\\w+`?\\.)?`?([^`\\s;]+)")
 )
 
 func (d *logDecoder) addStatement(event *replication.QueryEvent) {

@@ -7,12 +7,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // version is what a server says of itself.
@@ -21,7 +21,7 @@ type version struct {
 	text string // 10.11.6
 }
 
-var versionPattern = regexp.MustCompile(`(\d+)\.(\d+)\.\d+`)
+var versionPattern = lazyregexp.New(`(\d+)\.(\d+)\.\d+`)
 
 // parseVersion reads the result of VERSION(), or what follows "Ver" in the output of mysqld --version. The error continues a
 // sentence about the server. Older versions lack SKIP LOCKED, or the names of columns in their log.

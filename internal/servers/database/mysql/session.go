@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
 )
 
@@ -126,7 +126,7 @@ func (s *session) ApplySchemaFiles(ctx context.Context, files []io.Reader) error
 }
 
 // lineOfStatementPattern matches the end of a syntax error. The server counts the lines of the statement, and not of the file.
-var lineOfStatementPattern = regexp.MustCompile(` at line (\d+)( \(error \d+\))$`)
+var lineOfStatementPattern = lazyregexp.New(` at line (\d+)( \(error \d+\))$`)
 
 func problemOfRejectedSQL(err error, statement sqlfile.Statement) sqlfile.Problem {
 	p := sqlfile.Problem{Position: statement.Offset + 1, What: refusalText(err),

@@ -11,7 +11,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -22,6 +21,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/sirupsen/logrus"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -49,7 +49,7 @@ func (m Missing) standIn(path string) string {
 	return path
 }
 
-var requiredVariablePattern = regexp.MustCompile(`\$\{(\w+):?\?[^}]*\}`)
+var requiredVariablePattern = lazyregexp.New(`\$\{(\w+):?\?[^}]*\}`)
 
 // Read reads a compose file, together with the others of [ProjectFiles] if it is one of them. Like docker compose, it takes
 // variables from the environment of this process, and then from the file .env in the project's folder.

@@ -2,11 +2,11 @@ package compose
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // mysqlServer describes a service of MySQL or MariaDB by its variables.
@@ -30,11 +30,11 @@ func emptyPasswordTemplate(name string, servers []composeServer) string {
 
 var (
 	// mysqlURLPattern has the scheme, the host and the query as its groups.
-	mysqlURLPattern = regexp.MustCompile(`^([\w+:]*(?:mysql|maria)[\w+:]*)://(?:[^/?]*@)?([^/:?@]*)[^/?]*(?:/[^?]*)?(?:\?(.*))?$`)
+	mysqlURLPattern = lazyregexp.New(`^([\w+:]*(?:mysql|maria)[\w+:]*)://(?:[^/?]*@)?([^/:?@]*)[^/?]*(?:/[^?]*)?(?:\?(.*))?$`)
 	// goDSNPattern has the scheme that golang-migrate wants, the host and the query as its groups.
-	goDSNPattern = regexp.MustCompile(`^(mysql://)?(?:.*@)?tcp\(([^:)]*)[^)]*\)/[^?]*(?:\?(.*))?$`)
+	goDSNPattern = lazyregexp.New(`^(mysql://)?(?:.*@)?tcp\(([^:)]*)[^)]*\)/[^?]*(?:\?(.*))?$`)
 	// tlsParameterPattern matches the names of parameters that a server without TLS cannot satisfy.
-	tlsParameterPattern = regexp.MustCompile(`ssl|tls|cert|truststore|keystore`)
+	tlsParameterPattern = lazyregexp.New(`ssl|tls|cert|truststore|keystore`)
 )
 
 // MySQLAddressTemplate rewrites an address of MySQL so that it points to the harness's server, and keeps its form and its

@@ -2,12 +2,12 @@ package compose
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // These constants name the two servers that the harness provides.
@@ -118,7 +118,7 @@ func flagValue(command []string, name string) string {
 }
 
 // urlPattern matches a connection URL. Its groups are the scheme, the user, the host, the path and the query.
-var urlPattern = regexp.MustCompile(`^([a-z][a-z0-9+.:-]*)://([^/@?#]*@)?([^/:?#,]+)(?::\d+)?(/[^?#]*)?(\?.*)?$`)
+var urlPattern = lazyregexp.New(`^([a-z][a-z0-9+.:-]*)://([^/@?#]*@)?([^/:?#,]+)(?::\d+)?(/[^?#]*)?(\?.*)?$`)
 
 // templateForField returns the template for a field of the harness's server, such as {{.Database.Host}}.
 func (s composeServer) templateForField(field string) string {

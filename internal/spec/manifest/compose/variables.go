@@ -1,12 +1,12 @@
 package compose
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // rewriteVariableToHarnessServer rewrites an environment variable's value so that it points to the harness's servers. The
@@ -113,7 +113,7 @@ func splitIntoUpperCaseWords(name string) []string {
 }
 
 // connectionVariablePattern matches the name of a variable that holds one connection setting, such as SHOP_USER.
-var connectionVariablePattern = regexp.MustCompile(`^(.*?)[_.-]*(USER([_-]?NAME)?|LOGIN|PASS(WORD|WD)?|PWD|PORT|HOST([_-]?NAME)?|SERVER|ADDR(ESS)?|VHOST|VIRTUAL[_-]?HOST)$`)
+var connectionVariablePattern = lazyregexp.New(`^(.*?)[_.-]*(USER([_-]?NAME)?|LOGIN|PASS(WORD|WD)?|PWD|PORT|HOST([_-]?NAME)?|SERVER|ADDR(ESS)?|VHOST|VIRTUAL[_-]?HOST)$`)
 
 // connectionVariablePrefix returns the prefix of a variable's name, such as SHOP for SHOP_USER. The variables for one server
 // usually share a prefix.

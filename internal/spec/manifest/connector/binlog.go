@@ -3,10 +3,10 @@ package connector
 import (
 	"hash/crc32"
 	"maps"
-	"regexp"
 	"strconv"
 
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 const (
@@ -18,7 +18,7 @@ const (
 
 // productionOnlyKey matches the settings that choose another driver, another store for the tables' definitions, or the
 // transactions of certain servers.
-var productionOnlyKey = regexp.MustCompile(`^database\.(protocol|jdbc\.driver|exclude\.list)$|^gtid\.source\.(in|ex)cludes$|^schema\.history\.internal($|\.(file|redis|jdbc|s3|azure|rocketmq)\.)`)
+var productionOnlyKey = lazyregexp.New(`^database\.(protocol|jdbc\.driver|exclude\.list)$|^gtid\.source\.(in|ex)cludes$|^schema\.history\.internal($|\.(file|redis|jdbc|s3|azure|rocketmq)\.)`)
 
 // pointAtBinaryLog finishes [Connector.PointedAt] for the connectors of MySQL and MariaDB. The class follows the server, so
 // that a target for one of the two can be tried on the other.

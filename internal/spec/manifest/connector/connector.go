@@ -9,11 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 const (
@@ -91,7 +91,7 @@ func (c Connector) Problems(d databases.Descriptor, variables map[string]string)
 	return append(problems, RegistryProblems(c.Settings, variables)...)
 }
 
-var variableReference = regexp.MustCompile(`^\$\{env:([^:}]+)\}$`)
+var variableReference = lazyregexp.New(`^\$\{env:([^:}]+)\}$`)
 
 // RegistryProblems names the settings that would lead a worker to a schema registry outside the trial. A converter
 // writes its schemas to the registry, so the address of a real one must never be used.
@@ -141,9 +141,9 @@ func (c Connector) PointedAt(s Servers) map[string]string {
 }
 
 var (
-	kafkaSecurityKey = regexp.MustCompile(`(^|^admin\.|^(admin|producer|consumer)\.override\.|(^|\.)(producer|consumer)\.)(ssl\.|sasl\.|security\.protocol$)`)
+	kafkaSecurityKey = lazyregexp.New(`(^|^admin\.|^(admin|producer|consumer)\.override\.|(^|\.)(producer|consumer)\.)(ssl\.|sasl\.|security\.protocol$)`)
 	// The JDBC driver gets the keys of both prefixes, and prefers its own spellings to those in Debezium's URL.
-	driverLoginKey = regexp.MustCompile(`(?i)^(database|driver)\.(.*ssl.*|.*tls.*|.*(key|trust)store.*|verifyServerCertificate|user|password\d?|credentialType|` +
+	driverLoginKey = lazyregexp.New(`(?i)^(database|driver)\.(.*ssl.*|.*tls.*|.*(key|trust)store.*|verifyServerCertificate|user|password\d?|credentialType|` +
 		`.*authenticationPlugin.*|.*publicKey.*|url|(pg)?(host|port)|pgdbname|socketFactory.*|socksProxy.*|localSocket|propertiesTransform)$`)
 )
 
@@ -152,7 +152,7 @@ func IsSecuritySetting(key string) bool {
 	return kafkaSecurityKey.MatchString(key) || driverLoginKey.MatchString(key)
 }
 
-var workerAddressKey = regexp.MustCompile(`bootstrap\.servers$|^(admin\.)?listeners|^rest\.(advertised\.|host|port)|^(offset|config|status)\.storage\.(topic|replication\.factor)$`)
+var workerAddressKey = lazyregexp.New(`bootstrap\.servers$|^(admin\.)?listeners|^rest\.(advertised\.|host|port)|^(offset|config|status)\.storage\.(topic|replication\.factor)$`)
 
 // IsFixedWorkerSetting reports whether a worker's setting is an address or a login, which only the harness may set.
 func IsFixedWorkerSetting(key string) bool {

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // On MySQL the full name of a table begins with its database, and each trial's database has a new name. The settings that
@@ -19,15 +21,15 @@ const (
 
 var (
 	// tableListKey matches the settings whose items begin with a database.
-	tableListKey = regexp.MustCompile(`^(table|column)\.(in|ex)clude\.list$|^column\.(mask|truncate|propagate)\.|^datatype\.propagate\.|` +
+	tableListKey = lazyregexp.New(`^(table|column)\.(in|ex)clude\.list$|^column\.(mask|truncate|propagate)\.|^datatype\.propagate\.|` +
 		`^(message\.key\.columns|signal\.data\.collection|snapshot\.include\.collection\.list|snapshot\.select\.statement\.overrides)$`)
 	// qualifiedName splits a name, which may be a pattern, at its first dot that is outside a group and is not repeated.
 	qualifiedName = regexp.MustCompile(`^\^?((?:\([^()]*\)|[^(])+?)((?:\\\.|\[\.\]|\.)(?:[^*+?{].*))$`)
 	// wholeDatabase matches shop.*, in which the dot is meant to end the database's name.
 	wholeDatabase = regexp.MustCompile(`^\^?([\w-]+)(\.[*+].*)$`)
-	plainName     = regexp.MustCompile(`^[\w-]+$`)
+	plainName     = lazyregexp.New(`^[\w-]+$`)
 	// listItem matches an item without the space around it. Debezium writes a comma inside a pattern with a backslash.
-	listItem = regexp.MustCompile(`(?:\\.|[^,;\s])+`)
+	listItem = lazyregexp.New(`(?:\\.|[^,;\s])+`)
 )
 
 // teamDatabases holds the names, or the patterns, of the databases that a connector captures in production.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"unicode/utf8"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // This file finds values in bytes of an unknown format. Pickle, Protobuf, MessagePack and their like all store a text as it is, so
@@ -23,10 +25,10 @@ const (
 
 var (
 	objectStartPattern = regexp.MustCompile(`\{\s*"`)
-	jobNamePattern     = regexp.MustCompile(`^[A-Za-z_][A-Za-z_.:/-]{3,}(v?\d)?$`)
-	wordPattern        = regexp.MustCompile(`\w[\w.:/-]{2,}\w`)
-	idKeyPattern       = regexp.MustCompile(`^[A-Za-z_]+(_id|_uuid|Id|ID)$`)
-	uuidPattern        = regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`)
+	jobNamePattern     = lazyregexp.New(`^[A-Za-z_][A-Za-z_.:/-]{3,}(v?\d)?$`)
+	wordPattern        = lazyregexp.New(`\w[\w.:/-]{2,}\w`)
+	idKeyPattern       = lazyregexp.New(`^[A-Za-z_]+(_id|_uuid|Id|ID)$`)
+	uuidPattern        = lazyregexp.New(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`)
 )
 
 // isBinary is false for a text in another encoding than UTF-8, unless its first character shows that.

@@ -3,12 +3,13 @@ package fieldrule
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // ruleStartPattern matches the beginning of a rule.
-var ruleStartPattern = regexp.MustCompile(`^ *(header:|body:|(body|key|subject|topic)( |$))`)
+var ruleStartPattern = lazyregexp.New(`^ *(header:|body:|(body|key|subject|topic)( |$))`)
 
 // CompileJoined parses one rule, or several with " + " between them. The value of several rules is their values with
 // a "+" between them.

@@ -3,10 +3,12 @@ package fieldrule
 import (
 	"regexp"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // idInTextPattern matches a word, the signs after it, and then a value with a digit, as in "order #17" or "orders/17".
-var idInTextPattern = regexp.MustCompile(`(\pL+)([^\pL\w]{1,4})([\w-]*\d[\w-]*)`)
+var idInTextPattern = lazyregexp.New(`(\pL+)([^\pL\w]{1,4})([\w-]*\d[\w-]*)`)
 
 // ListIDsInTexts returns the values that may be ids within the fields of [List], as in a mail's subject. Each rule finds its
 // value by the word before it.
