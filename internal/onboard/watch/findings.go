@@ -42,6 +42,8 @@ type Findings struct {
 	HasReachedDatabase            bool
 	MissingTableError             string
 	mayManageTables               bool
+	// hasMissedTable is true even if that table was created later.
+	hasMissedTable bool
 	// SchemaByApp is what the app has created at its start. It is nil if a run has to start the app for that.
 	SchemaByApp *target.SharedSchema
 	// IsUnpolled means that the orders were committed, no event came, and nothing polled a table.

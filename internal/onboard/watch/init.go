@@ -84,6 +84,8 @@ type Init struct {
 	presumed         presumed
 	failedStartCount int
 	firstFailure     failedStart
+	// needsSchemaStep means that the app may work only if an earlier start has created its tables.
+	needsSchemaStep bool
 
 	// isFork is explained at [Init.fork], and triedConsumer is [Options.TriedConsumer].
 	isFork        bool
@@ -203,7 +205,7 @@ func (in *Init) optionsFor(target targets.Target) Options {
 		OrderRule: m.Event.Order, IDRule: m.Event.ID, // only the user has set them so far
 		ShouldStop: in.shouldRestart, NeedsOwnDatabase: in.needsOwnDatabase, IsPortGuessed: in.port == 0, MayBeCache: in.isCacheOnTrial(),
 		MayAddTopics: !in.isGiven[Topic.Key()], ConfiguredTopics: in.Folder.Topics(), DestinationsInTLS: in.destinationsInTLS,
-		TriedConsumer: in.triedConsumer, IsSchemaPresumed: in.presumed.schema, KeepsSchema: !in.isGiven[Schema.Key()],
+		TriedConsumer: in.triedConsumer, IsSchemaPresumed: in.presumed.schema, KeepsSchema: !in.isGiven[Schema.Key()] || in.watchesSchemaStep(),
 		OnProgress:       func(text string) { in.Tell(LabelStep, text) },
 		LacksDestination: func(attempts []isolate.Attempt) bool { return len(in.furtherAttempts(attempts)) > 0 },
 		OtherDestination: func(attempts []isolate.Attempt, f *Findings) brokers.Kind {
@@ -239,6 +241,9 @@ func (in *Init) Target() (targets.Target, error) {
 			c.Database.Schema.ByConsumer = false
 		}
 	})
+	if in.watchesSchemaStep() {
+		t.Schema.ByApp = false
+	}
 	in.shareSecrets(&t)
 	return t, err
 }

@@ -182,7 +182,7 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 	w.noteMissingOwnTables(ctx)
 	if tables, readErr := w.readTables(ctx); readErr == nil {
 		w.traffic.withLock(func() {
-			w.found.HasReachedDatabase = w.traffic.hasAppLoggedIn
+			w.found.HasReachedDatabase, w.found.hasMissedTable = w.traffic.hasAppLoggedIn, w.traffic.missingTableError != ""
 			w.traffic.missingTableError = unlessCreated(w.traffic.missingTableError, tables)
 			// An app that checks its schema at the start asks the catalog, and gets no error from the database.
 			hasEndedWithoutTables := w.traffic.hasAppLoggedIn && len(tables) == 0 && w.orderCount == 0 && len(w.found.ListeningPorts) == 0

@@ -43,10 +43,19 @@ func (in *Init) presumeAddresses() {
 	}
 }
 
+// watchesSchemaStep reports whether the start that is watched also does what --schema 'by app' asks for.
+func (in *Init) watchesSchemaStep() bool {
+	return in.isGiven[Schema.Key()] && in.Draft.Manifest.Schema.ByApp && !in.needsSchemaStep
+}
+
 // revise is [Init.adapt], and may also take back what was presumed.
 func (in *Init) revise(ctx context.Context, f *Findings) (why string, err error) {
 	if why := in.withdrawSchema(f); why != "" {
 		return why, nil
+	}
+	if in.watchesSchemaStep() && f.Failure != nil && f.hasMissedTable {
+		in.needsSchemaStep = true
+		return "The service may use a table before it has created it, so it gets a start for its schema alone.", nil
 	}
 	if why, err = in.adapt(ctx, f); why != "" || err != nil {
 		return why, err

@@ -38,3 +38,16 @@ func TestAServiceThatNeverStartsIsTriedWithoutTheExample(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAppStartsForItsSchemaAloneOnlyIfItHasMissedATable(t *testing.T) {
+	for _, hasMissed := range []bool{false, true} {
+		in := preparedInit(t, true, nil)
+		if err := in.Set(Schema, "by app"); err != nil {
+			t.Fatal(err)
+		}
+		adapted(t, in, &Findings{HasReachedDatabase: true, hasMissedTable: hasMissed, Failure: &diagnosis.Failure{Step: diagnosis.Event}})
+		if watched, err := in.Target(); err != nil || watched.Schema.ByApp != hasMissed || !in.Draft.Manifest.Schema.ByApp {
+			t.Errorf("missed %v: init watches %+v (%v), and writes %+v", hasMissed, watched.Schema, err, in.Draft.Manifest.Schema)
+		}
+	}
+}
