@@ -2,8 +2,10 @@ package footprint
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
@@ -11,23 +13,27 @@ import (
 // transaction refers to a job that the commits have not added, and to none that they have.
 func WithoutOldJobs(commits []Commit, orderTable string) []Commit {
 	type column struct{ table, name string }
-	isNew, refersToJob := map[string]bool{}, map[column]bool{}
+	type key struct{ table, value string } // each table may count from 1
+	isNew, tablesByColumn := map[key]bool{}, map[column][]string{}
 	tables := tablesOfEachOrder(commits, orderTable)
+	jobTables := likeliestJobTables(tables, orderTable)
+	isNewIn := func(tables []string, value string) bool {
+		return slices.ContainsFunc(tables, func(table string) bool { return isNew[key{table, value}] })
+	}
 	forEachValue(commits, func(change outboxrow.Change, c outboxrow.Column) {
-		isKey := slices.Contains(tables, change.Table) && slices.Equal(change.Definition.Key, []string{c.Name})
-		if isKey && change.Kind == history.ChangeInsert {
-			isNew[c.Value] = true
-		}
-		if isKey || isNew[c.Value] && eventColumnPattern.MatchString(c.Name) {
-			refersToJob[column{change.Table, c.Name}] = true
+		if slices.Contains(tables, change.Table) && slices.Equal(change.Definition.Key, []string{c.Name}) {
+			k := key{change.Table, c.Value}
+			tablesByColumn[column{change.Table, c.Name}], isNew[k] = []string{change.Table}, isNew[k] || change.Kind == history.ChangeInsert
+		} else if isNewIn(jobTables, c.Value) && eventColumnPattern.MatchString(c.Name) {
+			tablesByColumn[column{change.Table, c.Name}] = jobTables
 		}
 	})
 	commits = slices.Clone(commits)
 	for i := range commits {
 		hasOld, hasNew := false, false
 		forEachValue(commits[i:i+1], func(change outboxrow.Change, c outboxrow.Column) {
-			if refersToJob[column{change.Table, c.Name}] {
-				hasOld, hasNew = hasOld || !isNew[c.Value], hasNew || isNew[c.Value]
+			if referred := tablesByColumn[column{change.Table, c.Name}]; referred != nil {
+				hasOld, hasNew = hasOld || !isNewIn(referred, c.Value), hasNew || isNewIn(referred, c.Value)
 			}
 		})
 		commits[i].IsOwn = commits[i].IsOwn && (hasNew || !hasOld)
@@ -44,6 +50,16 @@ func tablesOfEachOrder(commits []Commit, orderTable string) (tables []string) {
 			}
 		}
 		tables = keep(tables, c.Inserts)
+	}
+	return tables
+}
+
+func likeliestJobTables(tables []string, orderTable string) []string {
+	if named := keep(tables, eventpath.IsNamedLikeOutbox); len(named) > 0 {
+		return named
+	}
+	if others := keep(tables, func(table string) bool { return !strings.EqualFold(table, orderTable) }); len(others) > 0 {
+		return others
 	}
 	return tables
 }
