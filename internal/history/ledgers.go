@@ -189,6 +189,8 @@ type Effect struct {
 	// first. The second was repeated without a key that stayed the same.
 	MissingCall string `json:"missing_call,omitempty"`
 	UnkeyedCall string `json:"unkeyed_call,omitempty"`
+	// Instead is such a line with a status like failed, which the event has got in place of the listed one.
+	Instead string `json:"instead,omitempty"`
 }
 
 // CountEffects returns how often a consumer applied an event. The argument applied is the result of the manifest's

@@ -1,6 +1,7 @@
 package footprint
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -20,6 +21,8 @@ type Outcome struct {
 	Unattributed []manifest.Effect
 	// Unkeyed are the calls that it has had again, in a way that the receiver cannot recognize.
 	Unkeyed []manifest.Effect
+	// Instead is a line of a footprint with a status such as failed, which the event has got in place of a listed one.
+	Instead string
 	// Times is the highest count of an effect if one is repeated, and otherwise 0 if one is missing or doubtful.
 	Times int
 	// Reverted is the effect of the order's newest event that a duplicate of this one has overwritten, or nil. A duplicate of
@@ -68,6 +71,7 @@ type tally struct {
 	footprint manifest.Footprint
 	// accounts has the effects without their counts as keys, because two types of event may add different numbers of rows.
 	accounts    map[manifest.Effect]*account
+	faults      []Span
 	commitCount int
 	statuses    map[statusKey]*status
 }
@@ -95,8 +99,9 @@ type share struct {
 	isCovered, isDoubtful bool
 	// lastCommit and lastTurn say when the event last got something.
 	lastCommit, lastTurn int
-	// declinedAt and reportedAt are numbers of commits, or 0. See [tally.noteDeclined].
-	declinedAt, reportedAt int
+	decline              decline
+	// reportedAt is the number of a commit, or 0. See [tally.noteReport].
+	reportedAt int
 	// statuses are those of another row that its rows have recorded.
 	statuses []string
 	// calls and keys are those of the calls that were due. The two flags describe the further calls.
@@ -111,7 +116,7 @@ func uncounted(e manifest.Effect) manifest.Effect {
 }
 
 func newTally(r Record, f manifest.Footprint) *tally {
-	t := &tally{index: newIndex(r.OrderTable), footprint: f, accounts: map[manifest.Effect]*account{}, statuses: map[statusKey]*status{}}
+	t := &tally{index: newIndex(r.OrderTable), footprint: f, faults: r.Faults, accounts: map[manifest.Effect]*account{}, statuses: map[statusKey]*status{}}
 	for _, effects := range f {
 		for _, e := range effects {
 			t.accounts[uncounted(e)] = &account{effect: e, shareByEvent: map[*event]*share{}}
@@ -243,10 +248,13 @@ func (t *tally) outcomeOf(e *event) Outcome {
 			o.Repeated, o.Times = append(o.Repeated, effect), max(o.Times, (s.got+s.due-1)/s.due)
 		case s.got >= s.due, s.isCovered, e.IsOvertaken, e.IsSuperseded && effect.Verb.IsIdempotent():
 		case t.hasReportedDecline(e, s):
+			if o.Instead = s.decline.line; s.decline.followsFault || t.accounts[uncounted(effect)].hasOnlyDeclines() {
+				o.Doubtful = append(o.Doubtful, effect)
+			}
 		case s.isDoubtful:
 			o.Doubtful = append(o.Doubtful, effect)
 		default:
-			o.Missing = append(o.Missing, effect)
+			o.Missing, o.Instead = append(o.Missing, effect), cmp.Or(s.decline.line, o.Instead)
 		}
 	}
 	if len(o.Repeated) == 0 && len(o.Missing)+len(o.Doubtful) > 0 {

@@ -9,7 +9,26 @@ import (
 )
 
 // A payment may be declined. A consumer that writes such a status and then reports it has applied the event. One that writes it and
-// tells nobody may have given up.
+// tells nobody may have given up, and so may one that a fault has hit.
+
+// decline is such a status of one event.
+type decline struct {
+	// commit is 0 if the event has none.
+	commit       int
+	line         string
+	followsFault bool
+}
+
+// hasOnlyDeclines is false for fewer events than a fault-free run has, because chance may decline those.
+func (a *account) hasOnlyDeclines() bool {
+	const fewestEvents = 3
+	for _, s := range a.shareByEvent {
+		if s.decline.commit == 0 || s.got > 0 {
+			return false
+		}
+	}
+	return len(a.shareByEvent) >= fewestEvents
+}
 
 // noteDeclined looks at a write that does not fit the account's effect.
 func (t *tally) noteDeclined(a *account, tx transaction, w write) {
@@ -17,9 +36,12 @@ func (t *tally) noteDeclined(a *account, tx transaction, w write) {
 	if a.effect.Value == "" || !isNew || !badNewsPattern.MatchString(c.Value) {
 		return
 	}
+	written := a.effect
+	written.Value = c.Value
 	causes, _ := tx.causesOf(w, func(e *event) bool { return a.shareByEvent[e] != nil })
 	for _, e := range causes {
-		a.shareByEvent[e].declinedAt = t.commitCount
+		followsFault := slices.ContainsFunc(t.faults, func(f Span) bool { return f.From <= tx.at && e.firstDeliveryAt <= f.To })
+		a.shareByEvent[e].decline = decline{t.commitCount, written.String(), followsFault}
 	}
 }
 
@@ -33,7 +55,7 @@ func (t *tally) noteReport(a *account, w write, causes []*event) {
 }
 
 func (t *tally) hasReportedDecline(e *event, s *share) bool {
-	return s.declinedAt > 0 && slices.ContainsFunc(t.footprint.Of(e.Type), func(effect manifest.Effect) bool {
-		return t.accounts[uncounted(effect)].shareByEvent[e].reportedAt >= s.declinedAt
+	return s.decline.commit > 0 && slices.ContainsFunc(t.footprint.Of(e.Type), func(effect manifest.Effect) bool {
+		return t.accounts[uncounted(effect)].shareByEvent[e].reportedAt >= s.decline.commit
 	})
 }

@@ -17,11 +17,16 @@ type Record struct {
 	Deliveries []Delivery
 	Commits    []Commit
 	Calls      []Call
+	// Faults are those that have hit the program or a whole server.
+	Faults []Span
 	// OrderTable helps to tell an order's id from other small numbers.
 	OrderTable string
 	// IsOldOrder reports whether an order from before the trial has the name. The function may be nil.
 	IsOldOrder func(name string) bool
 }
+
+// Span is the time from the start of a fault to its end.
+type Span struct{ From, To time.Duration }
 
 // Event is an event without its duplicates.
 type Event struct {

@@ -31,6 +31,7 @@ func recordOf(steps ...string) (r Record) {
 			r.Deliveries = append(r.Deliveries, Delivery{Event{ID: "e" + n, OrderNames: []string{"o" + n, n}}, time.Duration(i), faultCount, ackCount})
 		} else if step == "fault" {
 			faultCount++
+			r.Faults = append(r.Faults, Span{time.Duration(i), time.Duration(i)})
 		} else if step == "ack" {
 			ackCount++
 		} else if step == "upload" {
@@ -286,10 +287,24 @@ func TestADeclineThatIsReportedIsAnOutcome(t *testing.T) {
 		"POST /paid ref=o1; update orders ref=o1 status=failed":                    "0",
 		"POST /paid ref=o1; update orders ref=o1 status=failed; POST /paid ref=o1": "0",
 		"update orders ref=o1 status=busy; POST /paid ref=o1":                      "0",
+		"fault; update orders ref=o1 status=failed; POST /paid ref=o1":             "?",
+		"fault; get 1; update orders ref=o1 status=failed; POST /paid ref=o1":      "?",
+		"update orders ref=o1 status=failed; fault; POST /paid ref=o1":             "1",
 		"update orders ref=o1 status=failed":                                       "0",
 	} {
 		if got := describe(Count(recordOf(forOrders(1, "get 1; "+steps)...), footprintOf("set orders.status = paid", "call hook /paid"))); got != want {
 			t.Errorf("%s: got %s, want %s", steps, got, want)
+		}
+	}
+}
+
+func TestAConsumerThatDeclinesEveryEventEarnsNoPass(t *testing.T) {
+	declined := forOrders(3, "get N; update orders ref=oN status=failed; POST /paid ref=oN")
+	for status, want := range map[string]string{"failed": "????", "paid": "1111"} {
+		r := recordOf(append(declined, "get 4", "update orders ref=o4 status="+status, "POST /paid ref=o4")...)
+		outcomes := Count(r, footprintOf("set orders.status = paid", "call hook /paid"))
+		if got := describe(outcomes); got != want || outcomes[0].Instead != "set orders.status = failed" {
+			t.Errorf("%s: got %s and %+v, want %s", status, got, outcomes[0], want)
 		}
 	}
 }
@@ -314,7 +329,10 @@ func TestTheEffectOfAnOldOrderIsNotJudged(t *testing.T) {
 
 func TestTheHandlersOfAnOldJobAreNotJudged(t *testing.T) {
 	const handled = "app insert orders ref=o1, insert carts id=j1; get 1; insert done event_id=j1, update stock sku=a n=9; "
-	for second, want := range map[string]string{"insert done event_id=j0": "1", "delete carts id=j0": "1", "insert done event_id=j1": "2", "insert mails message_id=m": "2"} {
+	for second, want := range map[string]string{
+		"insert done event_id=j0": "1", "delete carts id=j0": "1", "insert done event_id=j1": "2", "insert mails message_id=m": "2",
+		"insert done event_id=o1": "1", "delete carts id=o1": "1", // the old job has the key of the new order
+	} {
 		r := recordOf(forOrders(1, handled+second+", update stock sku=a n=8")...)
 		r.Commits = WithoutOldJobs(r.Commits, "orders")
 		if got := describe(Count(r, footprintOf("adjust stock.n"))); got != want {

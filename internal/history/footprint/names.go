@@ -20,6 +20,7 @@ type event struct {
 	Event
 	// turn is the number of its last delivery, from 1, and firstTurn that of its first.
 	turn, firstTurn, earlierFaults, earlierBatchEnds, deliveryCount int
+	firstDeliveryAt                                                 time.Duration
 }
 
 // write is a change by the consumer, with the events that it may serve.
@@ -40,6 +41,7 @@ func (w write) newColumns() outboxrow.Row {
 
 // transaction holds the writes of one commit, and all events that they name.
 type transaction struct {
+	at            time.Duration
 	writes        []write
 	byID, byOrder []*event
 }
@@ -131,7 +133,7 @@ func (x *index) isOrderColumn(t *outboxrow.Table, name string) bool {
 func (x *index) deliver(d Delivery, turn int) *event {
 	e := x.eventByID[plainID(d.ID)]
 	if e == nil {
-		e = &event{Event: d.Event, firstTurn: turn}
+		e = &event{Event: d.Event, firstTurn: turn, firstDeliveryAt: d.At}
 		x.events, x.eventByID[plainID(d.ID)] = append(x.events, e), e
 		for _, name := range keep(d.OrderNames, func(name string) bool { return name != "" }) {
 			x.eventsByOrderName[plainID(name)] = union(x.eventsByOrderName[plainID(name)], e)
@@ -143,6 +145,7 @@ func (x *index) deliver(d Delivery, turn int) *event {
 }
 
 func (x *index) read(c Commit) (tx transaction) {
+	tx.at = c.At
 	for _, change := range c.Changes {
 		w := write{Change: change, call: c.call}
 		if identity := change.Identity(); identity != "" {

@@ -44,6 +44,7 @@ type deliveryLog struct {
 	byProgram                         map[faults.Role][]footprint.Delivery
 	// activityByProgram counts the deliveries and the writes.
 	activityByProgram map[faults.Role]int
+	faultEvents       []history.Event
 	// calls stand for the deliveries to handlers.
 	calls []footprint.Delivery
 }
@@ -57,6 +58,9 @@ func (r *Reader) readDeliveries() {
 	for _, e := range events[l.readCount:] {
 		if e.Fault != nil || e.Probe != nil {
 			l.faultCount++
+		}
+		if e.Fault != nil {
+			l.faultEvents = append(l.faultEvents, e)
 		}
 		if e.Probe != nil {
 			l.probeCount++
@@ -110,7 +114,17 @@ func (l *deliveryLog) addCall(e history.Event) {
 func (r *Reader) recordOf(c *ConsumerFootprint) footprint.Record {
 	calls := r.Recorder.CallsOf(c.Program)
 	r.readDeliveries() // they are read last, so that no commit lacks its own
-	return footprint.Record{Deliveries: r.withOrderNames(r.deliveries.byProgram[c.Program]), Commits: c.commits, Calls: calls, OrderTable: r.Commits.OrderTable, IsOldOrder: r.isNameOfOldOrder}
+	return footprint.Record{Deliveries: r.withOrderNames(r.deliveries.byProgram[c.Program]), Commits: c.commits, Calls: calls, Faults: r.faultsOf(c.Program), OrderTable: r.Commits.OrderTable, IsOldOrder: r.isNameOfOldOrder}
+}
+
+// faultsOf leaves out the faults on the other roles' processes.
+func (r *Reader) faultsOf(program faults.Role) (spans []footprint.Span) {
+	for _, f := range history.NewView(r.deliveries.faultEvents).Faults {
+		if f.Fired != nil && (f.Kind.Traits().ActsOn == faults.AServer || history.ProgramOf(f.On) == r.Recorder.Guests.ProcessOf(program)) {
+			spans = append(spans, footprint.Span{From: f.Fired.At, To: cmp.Or(f.Healed, f.Released, f.Fired).At})
+		}
+	}
+	return spans
 }
 
 // withOrderNames returns the deliveries with all that the ledgers know of their orders.
@@ -154,7 +168,7 @@ func (r *Reader) countFootprints(ctx context.Context) (effects []history.Effect,
 			return nil, err
 		}
 		for _, o := range outcomes {
-			if e := r.effectOf(c, o); e.Count > 0 || e.MissingCall != "" {
+			if e := r.effectOf(c, o); e.Count > 0 || e.MissingCall != "" || e.Instead != "" {
 				effects = append(effects, e)
 			}
 		}
@@ -165,7 +179,7 @@ func (r *Reader) countFootprints(ctx context.Context) (effects []history.Effect,
 func (r *Reader) effectOf(c *ConsumerFootprint, o footprint.Outcome) history.Effect {
 	e := history.Effect{EventID: o.EventID, Consumer: c.Name, Count: o.Times}
 	if r.isFinalReading() {
-		e.MissingCall, e.UnkeyedCall = firstCallAmong(o.Missing), firstCallAmong(o.Unkeyed)
+		e.MissingCall, e.UnkeyedCall, e.Instead = firstCallAmong(o.Missing), firstCallAmong(o.Unkeyed), o.Instead
 		if len(o.Repeated) > 0 && len(c.Footprint.All()) > 1 {
 			e.Repeated = o.Repeated[0].String()
 		}
@@ -193,6 +207,8 @@ func firstCallAmong(effects []manifest.Effect) string {
 func (r *Reader) reportDoubt(c *ConsumerFootprint, o footprint.Outcome) {
 	switch {
 	case len(o.Doubtful) == 0 || !r.isFinalReading():
+	case o.Instead != "":
+		r.Recorder.AddProblem(fmt.Sprintf("%s has committed %q, after a fault or for every event, so it may have given up: if that status is a right outcome, take the value out of %q", c.Program, o.Instead, o.Doubtful[0]))
 	case o.Doubtful[0].Verb == manifest.CallOut:
 		r.Recorder.AddProblem(fmt.Sprintf("%s made %q less often than it got events, and the calls do not say which events they serve: send the event's id with each", c.Program, o.Doubtful[0]))
 	default:

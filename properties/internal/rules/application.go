@@ -146,5 +146,8 @@ func (a expectedEffect) describeMissing() string {
 	if call := a.final().MissingCall; call != "" {
 		return fmt.Sprintf("%s never completed %q for %s", a.consumer, call, describeEvent(a.event.OrderToken))
 	}
+	if instead := a.final().Instead; instead != "" {
+		return fmt.Sprintf("%s committed %q, which its effects do not list, and never applied %s", a.consumer, instead, describeEvent(a.event.OrderToken))
+	}
 	return fmt.Sprintf("%s never applied %s", a.consumer, describeEvent(a.event.OrderToken))
 }
