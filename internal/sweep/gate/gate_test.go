@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -38,6 +39,8 @@ var rows = map[string]struct {
 	"no verdict at the limit":   {cell, []traits{{open, has(history.Event{Drain: &history.Drain{AtLimit: true}})}}, "unknown 0"},
 	"a chain without a verdict": {chain, []traits{{redelivered}}, "unknown 0"},
 	"a forced redelivery":       {Question{}, []traits{{redelivered}, {}}, "short-wait pass 1"},
+	"a second chance":           {Question{Purpose: ForReplay}, []traits{{hastened(faults.Cut)}, {noEffect}}, "short-wait fail 1"},
+	"a dead consumer's event":   {Question{Purpose: ForReplay}, []traits{{hastened(faults.Kill)}, {noEffect}}, "pass 0"},
 	"moved timestamps":          {Question{}, []traits{{moved}, {loses}}, "moved-timestamps fail 1"},
 	"a race beside a doubt":     {cell, []traits{{ghost, locks, loses}, {}}, "real-timer fail 0"},
 

@@ -3,6 +3,7 @@ package gate
 import (
 	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -118,7 +119,7 @@ func (s state) repeatWithFullWaits() (trial.Options, bool) {
 func (q Question) mayShortWaitHaveDecided(t Trial) bool {
 	isChain := q.Purpose.isChain(t.Scenario)
 	switch {
-	case !isChain && t.isOpenAfterForcedRedelivery():
+	case !isChain && t.isOpenAfterForcedRedelivery(), q.Purpose == ForReplay && t.mayOwePassToForcedRedelivery():
 		return true
 	case isChain && !t.hasViolation() && !t.TargetMisbehaved: // its cells are executed again anyway, unless it has passed
 		return false
@@ -145,10 +146,24 @@ func (t Trial) isOpenAfterForcedRedelivery() bool {
 		judgesEffects := p.Property == properties.AppliedOnce || p.Property == properties.NoStall || p.Property == properties.SurvivesSilentConnections
 		return judgesEffects && p.Verdict == properties.UnknownResult
 	})
+	return isOpen && t.hasForcedRedelivery()
+}
+
+// mayOwePassToForcedRedelivery reports whether a consumer may still have held the event, and was about to drop it. The early copy then
+// was a second chance that the broker would not have given. A run needs no such repeat, because its outages fail that copy too.
+func (t Trial) mayOwePassToForcedRedelivery() bool {
+	failsAttempt := func(f faults.Fault) bool {
+		return !f.Do.OnProcess() && f.Target().Is(faults.Consumer) && f.Target().Server != faults.Broker
+	}
+	return t.hasPassed() && t.hasForcedRedelivery() && slices.ContainsFunc(t.Scenario.AllFaults(), failsAttempt)
+}
+
+// hasForcedRedelivery is false if no trial could wait for the broker's own.
+func (t Trial) hasForcedRedelivery() bool {
 	wasForced := func(e history.Event) bool {
 		return e.Drain != nil && e.Drain.Hastened > 0 && e.Drain.Hastened <= history.MaxRedeliveryWait
 	}
-	return isOpen && !t.Options.UseFullAckTimeout && slices.ContainsFunc(t.History, wasForced)
+	return !t.Options.UseFullAckTimeout && slices.ContainsFunc(t.History, wasForced)
 }
 
 func (s state) repeatForVerdict() (trial.Options, bool) { return s.proofIf(s.isInconclusive) }

@@ -68,6 +68,13 @@ func moved(t *Trial) {
 	t.Judgement.RealTimeToConfirm = history.RealWait{Role: faults.Relay, For: time.Minute}
 }
 
+func hastened(fault faults.Kind) func(*Trial) {
+	return func(t *Trial) {
+		t.Scenario.Faults = []faults.Fault{{Do: fault, On: faults.Consumer.Instance(0).To(faults.Postgres)}}
+		has(history.Event{Drain: &history.Drain{Hastened: time.Second}})(t)
+	}
+}
+
 func redelivered(t *Trial) {
 	open(t)
 	has(history.Event{Drain: &history.Drain{Hastened: time.Second}})(t)
