@@ -60,3 +60,17 @@ func TestThePathOfShardsHasTheFaultsOfAll(t *testing.T) {
 		t.Errorf("got %q, want one reason about the mark", reasons)
 	}
 }
+
+func TestLongNamesAndPathsStayOnTheScreen(t *testing.T) {
+	long := strings.Repeat("orders/", 10)
+	hops := HopLines(Result{Hops: []Hop{{Process: faults.Role(long), From: long, To: []string{long}, Faults: map[faults.Kind]int{faults.Cut: 17}}}})
+	places := PlaceLines("  ", []Place{{Action: "marked", Lines: []SourceLine{{File: long, Number: 7, Text: "commit " + long}}}})
+	if len(places) != 2 || !strings.HasSuffix(places[0], long+":7") || !strings.HasSuffix(hops[0], "17 faults") {
+		t.Errorf("got %q and %q", places, hops)
+	}
+	for _, line := range append(hops, places...) {
+		if len(line) > maxLineWidth {
+			t.Errorf("this line is too long: %s", line)
+		}
+	}
+}

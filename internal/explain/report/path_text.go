@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"unicode/utf8"
 
 	"github.com/outboxtest/outboxtest/faults"
 )
@@ -67,18 +68,27 @@ func PathLines(r Result) []string {
 	return append([]string{"The path of an event:"}, HopLines(r)...)
 }
 
-// HopLines returns an indented table of the hops.
+// HopLines returns an indented table of the hops. It shortens the widest of its columns until the table fits the screen.
 func HopLines(r Result) []string {
-	const maxInputWidth, maxOutputWidth = 28, 36
-	var rows [][]string
+	const narrowestColumn = 12
 	p := r.showPath()
+	for widest := 36; ; widest-- {
+		lines := tableLines(p.rows(widest))
+		if widest == narrowestColumn || !slices.ContainsFunc(lines, func(line string) bool { return utf8.RuneCountInString(line) > maxLineWidth }) {
+			return lines
+		}
+	}
+}
+
+func (p shownPath) rows(widest int) (rows [][]string) {
+	const maxInputWidth = 28
 	for _, h := range p.Hops {
-		rows = append(rows, []string{truncate(h.From, maxInputWidth), "-> " + listWithin(h.To, maxOutputWidth), string(h.Process), h.Count, h.Mark})
+		rows = append(rows, []string{truncate(h.From, min(widest, maxInputWidth)), "-> " + truncate(listWithin(h.To, widest), widest), truncate(string(h.Process), widest), h.Count, h.Mark})
 	}
 	if p.Elsewhere != "" {
 		rows = append(rows, []string{"elsewhere", "", "", p.Elsewhere, ""})
 	}
-	return tableLines(rows)
+	return rows
 }
 
 // listWithin counts the texts for which there is no room.

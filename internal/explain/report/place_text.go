@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// minCodeWidth is how much of a line of code is shown beside a very long path.
-const minCodeWidth = 60
+// minCodeWidth is the least room for a line of code beside its path. With less, the code stands below the path.
+const minCodeWidth = 45
 
 // PlaceLines formats places as a table: what was done and where on the left, and the code on the right. A path is never cut,
 // so that a terminal can link to it.
@@ -36,9 +36,16 @@ func PlaceLines(indent string, places []Place) (lines []string) {
 			add("", "-- "+p.Then)
 		}
 	}
+	const below = "    "
 	for _, r := range rows {
-		code := truncate(r.code, max(minCodeWidth, maxLineWidth-len(indent)-width-2))
-		lines = append(lines, fmt.Sprintf("%s%-*s  %s", indent, width, r.where, code))
+		if room := maxLineWidth - len(indent) - width - 2; room >= minCodeWidth {
+			lines = append(lines, fmt.Sprintf("%s%-*s  %s", indent, width, r.where, truncate(r.code, room)))
+			continue
+		}
+		if r.where != "" {
+			lines = append(lines, indent+r.where)
+		}
+		lines = append(lines, truncate(indent+below+r.code, maxLineWidth))
 	}
 	return lines
 }
