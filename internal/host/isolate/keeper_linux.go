@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate/inside"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
@@ -26,8 +27,8 @@ type keeper struct {
 	// mysqlSocket is nil if the machine lacks the folder of MySQL's Unix socket. The namespace closes it.
 	mysqlSocket *net.UnixListener
 
-	mu      sync.Mutex // held from a request to its reply
-	channel channel
+	mu      sync.Mutex // held from a inside.Request to its inside.Reply
+	channel *inside.Channel
 }
 
 func startKeeper(ctx context.Context, o Options) (*keeper, error) {
@@ -36,7 +37,7 @@ func startKeeper(ctx context.Context, o Options) (*keeper, error) {
 		return nil, fmt.Errorf("make a socket for the keeper of a namespace: %w", err)
 	}
 	k, keepersEnd := &keeper{}, os.NewFile(uintptr(pair[1]), "keeper")
-	if k.channel, err = newChannel(os.NewFile(uintptr(pair[0]), "keeper")); err != nil {
+	if k.channel, err = inside.NewChannel(pair[0]); err != nil {
 		return nil, errors.Join(err, keepersEnd.Close())
 	}
 	k.process, err = startInNewNamespaces(ctx, o, keepersEnd)
@@ -45,9 +46,9 @@ func startKeeper(ctx context.Context, o Options) (*keeper, error) {
 		return nil, errors.Join(err, k.channel.Close())
 	}
 	defer context.AfterFunc(ctx, func() { _ = k.channel.Close() })()
-	r, sockets, err := k.call(request{Prepare: &prepareRequest{OwnPort: o.Port}})
+	r, sockets, err := k.call(inside.Request{Prepare: &inside.PrepareRequest{OwnPort: o.Port}})
 	if err == nil && r.FailedStep != "" {
-		err = cannotIsolateError(r, kernelSetting)
+		err = cannotIsolateError(r, inside.KernelSetting)
 	}
 	if err == nil && len(sockets) == 1 {
 		k.mysqlSocket, err = unixListener(sockets[0])
@@ -61,7 +62,7 @@ func startKeeper(ctx context.Context, o Options) (*keeper, error) {
 
 // unixListener takes over the file descriptor.
 func unixListener(fd int) (*net.UnixListener, error) {
-	file := os.NewFile(uintptr(fd), mysqlSocketPath)
+	file := os.NewFile(uintptr(fd), inside.MySQLSocketPath)
 	defer file.Close()
 	listener, err := net.FileListener(file)
 	if err != nil {
@@ -74,6 +75,7 @@ func unixListener(fd int) (*net.UnixListener, error) {
 // root. Only root may map other users than itself, and it needs them to read their files.
 func startInNewNamespaces(ctx context.Context, o Options, socket *os.File) (*proc.Process, error) {
 	argv, env := o.SelfCommand(KeeperRole)
+	env = append(env, inside.EnvVar+"=1")
 	start := func(users, groups []syscall.SysProcIDMap) (*proc.Process, error) {
 		return proc.Start(ctx, proc.Spec{Name: "the keeper of a namespace", Argv: argv, Env: append(os.Environ(), env...), Guard: o.Guard, Launch: func(cmd *exec.Cmd) error {
 			cmd.ExtraFiles = []*os.File{socket}
@@ -93,7 +95,7 @@ func startInNewNamespaces(ctx context.Context, o Options, socket *os.File) (*pro
 	}
 	p, err := start(only(os.Geteuid()), only(os.Getegid()))
 	if errno, ok := errors.AsType[syscall.Errno](err); ok && errno != unix.ENOENT {
-		return nil, cannotIsolateError(failedReply(stepUnshare, errno), kernelSetting)
+		return nil, cannotIsolateError(inside.FailedReply(inside.StepUnshare, errno), inside.KernelSetting)
 	}
 	return p, err
 }
@@ -110,14 +112,8 @@ func allIDs(mapFile string) (ranges []syscall.SysProcIDMap) {
 	return ranges
 }
 
-// kernelSetting returns the value of a sysctl, or "" if the kernel has none of that name.
-func kernelSetting(name string) string {
-	text, _ := os.ReadFile("/proc/sys/" + strings.ReplaceAll(name, ".", "/"))
-	return strings.TrimSpace(string(text))
-}
-
 // cannotIsolateError explains a failed step by the kernel's settings.
-func cannotIsolateError(r reply, setting func(name string) string) error {
+func cannotIsolateError(r inside.Reply, setting func(name string) string) error {
 	const appArmor, debian, limit = "kernel.apparmor_restrict_unprivileged_userns", "kernel.unprivileged_userns_clone", "user.max_user_namespaces"
 	isDenied := r.Errno == unix.EPERM || r.Errno == unix.EACCES
 	fix := "use a machine that allows user namespaces, which most containers do not"
@@ -128,7 +124,7 @@ func cannotIsolateError(r reply, setting func(name string) string) error {
 		fix = "run `sudo sysctl -w " + debian + "=1`"
 	case r.Errno == unix.ENOSPC:
 		fix = "raise the sysctl " + limit + " (now " + setting(limit) + ") and user.max_net_namespaces"
-	case !isDenied && r.FailedStep == stepRedirect:
+	case !isDenied && r.FailedStep == inside.StepRedirect:
 		fix = "run `sudo modprobe -a nf_tables nft_socket nft_tproxy`"
 	}
 	return fmt.Errorf("this machine cannot isolate a process, because outboxtest cannot %s (%s): %s; or do without isolate, and hand over the addresses with env",
@@ -136,11 +132,11 @@ func cannotIsolateError(r reply, setting func(name string) string) error {
 }
 
 // call sends a request and waits for the reply. The error says only that the keeper is gone.
-func (k *keeper) call(q request, fds ...int) (r reply, received []int, err error) {
+func (k *keeper) call(q inside.Request, fds ...int) (r inside.Reply, received []int, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if err = k.channel.send(q, fds...); err == nil {
-		received, err = k.channel.receive(&r)
+	if err = k.channel.Send(q, fds...); err == nil {
+		received, err = k.channel.Receive(&r)
 	}
 	if err != nil {
 		_ = k.process.Kill() // this completes its output
@@ -160,7 +156,7 @@ func (k *keeper) launch(cmd *exec.Cmd) error {
 		file, _ := stream.(*os.File)
 		streams = append(streams, int(cmp.Or(file, null).Fd())) // Fd makes a pipe blocking, as a program expects it
 	}
-	r, _, err := k.call(request{Launch: &launchRequest{Path: cmd.Path, Dir: cmd.Dir, Args: cmd.Args, Env: cmd.Environ()}}, streams...)
+	r, _, err := k.call(inside.Request{Launch: &inside.LaunchRequest{Path: cmd.Path, Dir: cmd.Dir, Args: cmd.Args, Env: cmd.Environ()}}, streams...)
 	if err != nil {
 		return err
 	}
@@ -174,20 +170,20 @@ func (k *keeper) launch(cmd *exec.Cmd) error {
 // replaceSocket is a Control function for package net. It puts a socket of the namespace in the place of the one that
 // package net has just created. A socket stays in its namespace, whichever process uses it.
 func (k *keeper) replaceSocket(network, _ string, c syscall.RawConn) error {
-	q := socketRequest{Family: unix.AF_INET, Type: unix.SOCK_STREAM}
+	q := inside.SocketRequest{Family: unix.AF_INET, Type: unix.SOCK_STREAM}
 	if strings.HasSuffix(network, "6") {
 		q.Family = unix.AF_INET6
 	}
 	if strings.HasPrefix(network, "udp") {
 		q.Type = unix.SOCK_DGRAM
 	}
-	r, received, err := k.call(request{Socket: &q})
+	r, received, err := k.call(inside.Request{Socket: &q})
 	if err != nil {
 		return err
 	}
-	defer closeAll(received)
+	defer inside.CloseAll(received)
 	if len(received) != 1 {
-		return fmt.Errorf("%s: %s", stepSocket, cmp.Or(r.Failure, "too many open files"))
+		return fmt.Errorf("%s: %s", inside.StepSocket, cmp.Or(r.Failure, "too many open files"))
 	}
 	return control(c, func(fd int) error { return unix.Dup3(received[0], fd, unix.O_CLOEXEC) })
 }

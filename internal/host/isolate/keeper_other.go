@@ -16,16 +16,15 @@ type keeper struct {
 	mysqlSocket *net.UnixListener
 }
 
-// KeeperMain always fails on this system.
-func KeeperMain() error {
+func noNamespacesError() error {
 	return errors.New("this machine cannot isolate a process, because only Linux has network namespaces: use Linux, or hand over the addresses with env")
 }
 
-func startKeeper(context.Context, Options) (*keeper, error)        { return nil, KeeperMain() }
-func (*keeper) launch(*exec.Cmd) error                             { return KeeperMain() }
-func (*keeper) replaceSocket(_, _ string, _ syscall.RawConn) error { return KeeperMain() }
+func startKeeper(context.Context, Options) (*keeper, error)        { return nil, noNamespacesError() }
+func (*keeper) launch(*exec.Cmd) error                             { return noNamespacesError() }
+func (*keeper) replaceSocket(_, _ string, _ syscall.RawConn) error { return noNamespacesError() }
 func (*keeper) replaceWithTransparentSocket(_, _ string, _ syscall.RawConn) error {
-	return KeeperMain()
+	return noNamespacesError()
 }
 func (*keeper) listeningPorts() []int { return nil }
 func (*keeper) close() error          { return nil }

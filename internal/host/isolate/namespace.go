@@ -10,14 +10,12 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate/inside"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
-// KeeperRole is the role in which the harness's own binary must call [KeeperMain].
+// KeeperRole is the role for which [SelfCommand] is asked. Package inside plays it, before any main function.
 const KeeperRole = "harness/namespace"
-
-// catchAllPort is the port of the listener that gets every connection. No service wants it for itself.
-const catchAllPort = 1
 
 // SelfCommand returns the command that starts the harness's own binary in a role.
 type SelfCommand func(role string) (argv, env []string)
@@ -73,7 +71,7 @@ func (n *Namespace) listen(ctx context.Context) error {
 	n.listeners = append(n.listeners, queries)
 	n.router.goroutines.Go(func() { n.router.names.serve(queries) })
 	for _, host := range n.loopbackHosts() {
-		listener, err := config.Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(catchAllPort)))
+		listener, err := config.Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(inside.CatchAllPort)))
 		if err != nil {
 			return err
 		}
@@ -121,7 +119,7 @@ func (n *Namespace) DialPort(ctx context.Context, port int) (net.Conn, error) {
 
 // ListeningPorts returns the TCP ports on which the programs in the namespace listen, in ascending order.
 func (n *Namespace) ListeningPorts() []int {
-	ports := slices.DeleteFunc(n.keeper.listeningPorts(), func(port int) bool { return port == catchAllPort })
+	ports := slices.DeleteFunc(n.keeper.listeningPorts(), func(port int) bool { return port == inside.CatchAllPort })
 	slices.Sort(ports)
 	return slices.Compact(ports)
 }

@@ -37,8 +37,6 @@ func RunRole(ctx context.Context, role string, list []targets.Target) error {
 	switch role {
 	case roles.Guard:
 		return proc.GuardMain(os.Stdin, os.Stdout, stack.CleanupFuncs())
-	case isolate.KeeperRole:
-		return isolate.KeeperMain()
 	case tracer.Role:
 		return tracer.Main()
 	case debezium.Role:

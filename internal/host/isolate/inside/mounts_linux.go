@@ -1,17 +1,15 @@
-package isolate
+package inside
 
 import (
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
-	"regexp"
+	"path"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
-
-var hostsLinePattern = regexp.MustCompile(`(?m)^\s*hosts:.*$`)
 
 // mountPrivateFiles makes every lookup of a name ask the harness, and hides the usual Unix sockets of the machine's own
 // servers. Such a socket is a file, so a network namespace does not keep a program from it.
@@ -23,16 +21,16 @@ func mountPrivateFiles() error {
 	if err := unix.Mount("outboxtest", scratch, "tmpfs", 0, ""); err != nil {
 		return err
 	}
-	for path, content := range map[string]string{
+	for name, content := range map[string]string{
 		"/etc/hosts":         "127.0.0.1 localhost " + hostname + "\n::1 ip6-localhost\n",
 		"/etc/resolv.conf":   "nameserver 127.0.0.1\nsearch .\n",
-		"/etc/nsswitch.conf": hostsLinePattern.ReplaceAllString(string(switches), "hosts: files dns"),
+		"/etc/nsswitch.conf": withPlainHostLookup(string(switches)),
 	} {
-		private := filepath.Join(scratch, filepath.Base(path))
+		private := path.Join(scratch, path.Base(name))
 		if err := os.WriteFile(private, []byte(content), 0o644); err != nil {
 			return err
 		}
-		if err := mountIfReachable(private, path, "", unix.MS_BIND); err != nil {
+		if err := mountIfReachable(private, name, "", unix.MS_BIND); err != nil {
 			return err
 		}
 	}
@@ -45,7 +43,7 @@ func mountPrivateFiles() error {
 			return err
 		}
 	}
-	if err := mountIfReachable("outboxtest", filepath.Dir(mysqlSocketPath), "tmpfs", 0); err != nil {
+	if err := mountIfReachable("outboxtest", path.Dir(MySQLSocketPath), "tmpfs", 0); err != nil {
 		return err
 	}
 	for _, socket := range []string{"/tmp/.s.PGSQL.5432", "/tmp/mysql.sock", "/var/lib/mysql/mysql.sock", "/var/run/docker.sock"} {
@@ -56,8 +54,19 @@ func mountPrivateFiles() error {
 	return nil
 }
 
-// mysqlSocketPath is where MySQL's C library and PHP connect if the host is localhost.
-const mysqlSocketPath = "/var/run/mysqld/mysqld.sock"
+// withPlainHostLookup edits the content of nsswitch.conf.
+func withPlainHostLookup(switches string) string {
+	lines := strings.Split(switches, "\n")
+	for i, line := range lines {
+		if strings.HasPrefix(strings.TrimSpace(line), "hosts:") {
+			lines[i] = "hosts: files dns"
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// MySQLSocketPath is where MySQL's C library and PHP connect if the host is localhost.
+const MySQLSocketPath = "/var/run/mysqld/mysqld.sock"
 
 // listenAtMySQLSocket returns a listening socket in the folder that [mountPrivateFiles] has replaced, or none if the machine
 // lacks that folder.
@@ -66,7 +75,7 @@ func listenAtMySQLSocket() []int {
 	if err != nil {
 		return nil
 	}
-	if unix.Bind(fd, &unix.SockaddrUnix{Name: mysqlSocketPath}) != nil || unix.Listen(fd, unix.SOMAXCONN) != nil {
+	if unix.Bind(fd, &unix.SockaddrUnix{Name: MySQLSocketPath}) != nil || unix.Listen(fd, unix.SOMAXCONN) != nil {
 		_ = unix.Close(fd)
 		return nil
 	}

@@ -1,9 +1,8 @@
-package isolate
+package inside
 
 import (
 	"encoding/binary"
 	"errors"
-	"net/netip"
 	"os"
 	"slices"
 	"syscall"
@@ -64,9 +63,9 @@ func askKernel(protocol int, messages ...netlinkMessage) error {
 
 // ownAddr is a private address for the namespace. Some generators of ids, such as Sonyflake, derive a machine's number
 // from one, so two instances should not share it.
-func ownAddr() netip.Addr {
+func ownAddr() []byte {
 	pid := os.Getpid()
-	return netip.AddrFrom4([4]byte{10, 213, byte(pid >> 8), byte(pid)})
+	return []byte{10, 213, byte(pid >> 8), byte(pid)}
 }
 
 func configureLoopback() error {
@@ -74,7 +73,7 @@ func configureLoopback() error {
 		netlinkMessage{kind: unix.RTM_NEWLINK, header: unix.IfInfomsg{Index: loopbackIndex, Flags: unix.IFF_UP, Change: unix.IFF_UP}},
 		netlinkMessage{
 			kind: unix.RTM_NEWADDR, flags: unix.NLM_F_CREATE, header: unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: 32, Index: loopbackIndex},
-			attributes: attribute(unix.IFA_LOCAL, ownAddr().AsSlice()),
+			attributes: attribute(unix.IFA_LOCAL, ownAddr()),
 		})
 }
 

@@ -1,8 +1,7 @@
-package isolate
+package inside
 
 import (
 	"encoding/binary"
-	"net"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -29,11 +28,12 @@ type ipVersion struct {
 }
 
 func ipv4() ipVersion {
-	return ipVersion{unix.NFPROTO_IPV4, 16, []byte{127, 0, 0, 1}, [][]byte{{127}, ownAddr().AsSlice()}}
+	return ipVersion{unix.NFPROTO_IPV4, 16, []byte{127, 0, 0, 1}, [][]byte{{127}, ownAddr()}}
 }
 
 func ipv6() ipVersion {
-	return ipVersion{unix.NFPROTO_IPV6, 24, net.IPv6loopback, [][]byte{net.IPv6loopback}}
+	loopback := []byte{15: 1}
+	return ipVersion{unix.NFPROTO_IPV6, 24, loopback, [][]byte{loopback}}
 }
 
 // redirectConnections gives every new TCP connection to the harness's listener, except one by which the program reaches
@@ -74,7 +74,7 @@ func redirectConnections(v ipVersion, ownPort int) error {
 			rule(isOwnAddress, expression("socket", number(nftaSocketKey, nftSocketTransparent), number(nftaSocketDreg, unix.NFT_REG_1)), equals([]byte{0}), accept))
 	}
 	return askKernel(unix.NETLINK_NETFILTER, append(batch,
-		rule(store(unix.NFT_REG_1, attribute(unix.NFTA_DATA_VALUE, v.loopback)), store(unix.NFT_REG_2, attribute(unix.NFTA_DATA_VALUE, port(catchAllPort))),
+		rule(store(unix.NFT_REG_1, attribute(unix.NFTA_DATA_VALUE, v.loopback)), store(unix.NFT_REG_2, attribute(unix.NFTA_DATA_VALUE, port(CatchAllPort))),
 			expression("tproxy", number(nftaTproxyFamily, uint32(v.family)), number(nftaTproxyRegAddr, unix.NFT_REG_1), number(nftaTproxyRegPort, unix.NFT_REG_2))),
 		netlinkMessage{kind: unix.NFNL_MSG_BATCH_END, header: batchHeader})...)
 }

@@ -1,0 +1,12 @@
+// Package inside is the keeper: the process that holds the namespaces of package isolate.
+//
+// Each trial starts a keeper for each instance, and most of that start would go to initializing the harness's other packages. So
+// the keeper runs in this package's init function. Go calls that early only while the package imports little: net, regexp and
+// path/filepath each come after hundreds of other packages.
+package inside
+
+// EnvVar names the variable that makes a process the keeper.
+const EnvVar = "OUTBOXTEST_KEEPER"
+
+// CatchAllPort is the port of the listener that gets every connection. No service wants it for itself.
+const CatchAllPort = 1
