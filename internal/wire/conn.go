@@ -47,6 +47,7 @@ type conn struct {
 	hasClientLastWord bool // the last bytes that arrived were the client's
 	hasServerSpoken   bool
 	skippedWhileQuiet time.Duration // how far the client's clock has skipped since the server's last bytes
+	pollLimit         time.Duration // how long the server may hold a poll, or 0 for as long as the client asks
 	// clientBytes counts what the proxy has taken from the client and given out for it. countClientBytes is nil until it is needed.
 	clientBytes      byteCounts
 	countClientBytes func() byteCounts

@@ -68,6 +68,7 @@ func (h *connDirection) wakeForwarder() {
 // bufferReceivedBytes buffers bytes from the sender. The slice p is not copied, because Toxiproxy allocates a new slice for
 // each chunk.
 func (h *connDirection) bufferReceivedBytes(p []byte) {
+	p = h.conn.shortenPoll(h.dir, p)
 	h.conn.noteArrival(h.dir, len(p))
 	if h.conn.rewriter != nil {
 		p = h.conn.rewriter.Rewrite(h.dir, p)

@@ -39,6 +39,33 @@ func (c *conn) noteArrival(dir frame.Direction, length int) {
 	}
 }
 
+// shortenPoll returns the bytes to forward for those that have arrived. Once a long poll has held up the clock, the server is asked to
+// answer the next ones sooner. By the client's clock they still take long.
+func (c *conn) shortenPoll(dir frame.Direction, p []byte) []byte {
+	switch shortener, ok := c.codec.(frame.PollShortener); {
+	case !ok || c.isUndecodable:
+	case dir == frame.FromServer && c.hasClientLastWord:
+		c.pollLimit = nextPollLimit(c.pollLimit, c.skippedWhileQuiet >= c.pace().MaxQuiet)
+	case dir == frame.FromClient && c.pollLimit > 0:
+		return shortener.ShortenPoll(p, c.pollLimit)
+	}
+	return p
+}
+
+// nextPollLimit follows the speed of the clock. Polls that are shorter than it needs would only keep the client busy.
+func nextPollLimit(last time.Duration, hasHeldUpClock bool) time.Duration {
+	const shortest, first, longest = 16 * time.Millisecond, 256 * time.Millisecond, 10 * time.Second
+	switch {
+	case hasHeldUpClock && last == 0:
+		return first
+	case hasHeldUpClock:
+		return min(max(shortest, last/2), first)
+	case last > longest:
+		return 0
+	}
+	return 2 * last
+}
+
 // hasBytesInTransit reports whether bytes lie between the client and the proxy: in the socket, or in Toxiproxy's goroutines.
 // On a busy machine they lie there for milliseconds, in which the client sleeps and no request seems to be open.
 func (c *conn) hasBytesInTransit() bool {

@@ -70,3 +70,34 @@ func TestTheProxySendsTheHeartbeatsOfSkippedTime(t *testing.T) {
 	tr.NoteSkip(20*time.Second, everyInstance)
 	c.want("?beat")
 }
+
+type shortener struct{ simple }
+
+func (*shortener) Pace() frame.Pace { return frame.LongPollPace() }
+
+func (*shortener) ShortenPoll(_ []byte, longest time.Duration) []byte {
+	return []byte(longest.String())
+}
+
+func TestPollsAreShortOnlyWhileTheyHoldUpTheClock(t *testing.T) {
+	c := &conn{codec: &shortener{}, hasClientLastWord: true}
+	for _, polls := range []struct {
+		count    int
+		skipped  time.Duration
+		wantNext string
+	}{
+		{3, 2 * time.Second, "unchanged"},
+		{1, 10 * time.Second, "256ms"},
+		{9, 10 * time.Second, "16ms"},
+		{1, 2 * time.Second, "32ms"},
+		{10, 0, "unchanged"},
+	} {
+		c.skippedWhileQuiet = polls.skipped
+		for range polls.count {
+			c.shortenPoll(frame.FromServer, nil)
+		}
+		if got := c.shortenPoll(frame.FromClient, []byte("unchanged")); string(got) != polls.wantNext {
+			t.Errorf("%+v: the next poll is %s", polls, got)
+		}
+	}
+}

@@ -3,7 +3,7 @@
 //
 // The codec assumes that there is one broker behind the proxy, and changes two things in that broker's responses.
 // It replaces the broker's address with the proxy's address. It also lowers the advertised API versions to versions
-// that it can decode.
+// that it can decode. While the clock skips, it shortens the wait of a fetch request.
 //
 // The codec uses these labels:
 //
