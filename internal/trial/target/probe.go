@@ -125,7 +125,7 @@ func (p *readinessProbe) pollUntilReady(ctx context.Context) error {
 	} else if p.rule.Subscribed {
 		try = func(context.Context) (string, bool) { return "", p.hasSubscribed() }
 	}
-	for pause := minProbeInterval; ; pause = min(2*pause, maxProbeInterval) {
+	for begin := time.Now(); ; {
 		attempt, cancel := context.WithTimeout(ctx, probeTimeout)
 		result, up := try(attempt)
 		cancel()
@@ -137,10 +137,19 @@ func (p *readinessProbe) pollUntilReady(ctx context.Context) error {
 			p.lastResult = result
 			p.mu.Unlock()
 		}
-		if err := wait.Sleep(ctx, pause); err != nil {
+		if err := wait.Sleep(ctx, p.pauseAfter(time.Since(begin))); err != nil {
 			return err
 		}
 	}
+}
+
+// pauseAfter returns the time until the next check. It is a small part of the start so far, because a trial loses it at each start.
+func (p *readinessProbe) pauseAfter(waited time.Duration) time.Duration {
+	const startTimePerPause = 6
+	if !p.rule.Subscribed { // a consumer needs the time for its other subscriptions
+		waited /= startTimePerPause
+	}
+	return min(minProbeInterval+waited, maxProbeInterval)
 }
 
 func (p *readinessProbe) checkPort(ctx context.Context) (result string, up bool) {
