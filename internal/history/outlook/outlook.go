@@ -95,6 +95,7 @@ type Fold struct {
 	schedule  *schedule // nil unless the harness runs the relay
 	inquiries []*inquiry
 	clock     clock
+	idleness  idleness
 	// baseline is set if the target has passed this workload without faults, so that its addresses are known to work.
 	baseline *history.Baseline
 	// lastStepAt is when the workload last did something, or when a probe began.
@@ -115,6 +116,7 @@ func New(findOrder func(value string) string) *Fold {
 // Observe adds the next event of the history.
 func (f *Fold) Observe(e *history.Event) {
 	f.seq = e.Seq
+	f.idleness.observe(e, f)
 	switch {
 	case e.Trial != nil:
 		f.Limits, f.publisher, f.noun = LimitsOf(e.Trial), e.Trial.Publisher(), brokers.Of(e.Trial.Destination).Noun

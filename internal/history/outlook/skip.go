@@ -40,7 +40,8 @@ func (c *clock) isSkipping(now time.Duration) bool {
 func (p Pace) NextSkip(now time.Duration) time.Duration {
 	// The short steps at first give a sender all its attempts in an outage, and a backoff that sleeps in slices enough of them.
 	step := p.longestSkip(now)
-	return min(step, max(maxSkip, step-LongestRealWait/quietTimePerStep), maxLateSkip)
+	usual := min(step, max(maxSkip, step-LongestRealWait/quietTimePerStep), maxLateSkip)
+	return max(usual, p.skipOverIdlePolls(now, step))
 }
 
 const quietTimePerStep = 4
@@ -91,7 +92,11 @@ func (p Pace) longestSkip(now time.Duration) time.Duration {
 		return 0
 	}
 	f, l := p.fold, &p.fold.ledgers
-	quiet := now - max(f.lastStepAt, f.health.disturbedAt, f.health.lastStallEnd, l.events.changedAt, l.effects.changedAt)
+	stirredAt := f.lastStepAt
+	if f.idleness.followsProbe {
+		stirredAt -= quietAtIdleProbe
+	}
+	quiet := now - max(stirredAt, f.health.disturbedAt, f.health.lastStallEnd, l.events.changedAt, l.effects.changedAt)
 	if len(f.health.firedAtByActiveFault) == 0 { // while one destination is away, each retry may go to the others too
 		quiet = min(quiet, now-f.relays.duplicates.lastAt())
 	}
