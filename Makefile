@@ -1,11 +1,6 @@
-# With CLOCK=skip, `make build`, `make recall` and `make soak` put the built-in targets on the clock that skips. The first such build
-# compiles all dependencies once more. The two measurements then fail if the clock does not skip.
-CLOCK ?=
-$(if $(filter-out skip,$(CLOCK)),$(error CLOCK is either skip or empty))
-
 # Inlining and debug information take about a third of a cold build. These targets do without them, and so share one build.
 # The benchmarks, `make whole` and a release use the compiler's defaults.
-QUICK_BUILDS := run install test test-short test-more test-browser test-own-engine sweep-reference install-check lint api $(if $(CLOCK),build recall soak)
+QUICK_BUILDS := run install test test-short test-more test-browser test-own-engine sweep-reference install-check lint api
 QUICK_GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) '-gcflags=all=-l -dwarf=false' -ldflags=-s
 $(QUICK_BUILDS): export GOFLAGS := $(QUICK_GOFLAGS)
 
@@ -205,17 +200,12 @@ simulate: ## judge OUTBOXES drawn outboxes from SEED in virtual time; none may g
 	go test -count=1 -short -v -timeout 0 ./test/simulator -outboxes $(OUTBOXES) -rapid.seed $(SEED)
 
 .PHONY: soak
-soak: build ## sweep every reference on NATS and run SOAK random scenarios from SEED; all must pass. It takes CLOCK=skip
+soak: build ## sweep every reference on NATS and run SOAK random scenarios from SEED; all must pass
 	@set -e; references=$$($(call on_nats,pass)); \
 	[ -n "$$references" ] || { echo "outboxtest list names no reference"; exit 1; }; \
-	result=$$(mktemp); trap 'rm -f "$$result"' EXIT; \
 	status=0; for reference in $$references; do \
 		echo "$$reference: a sweep and $(SOAK) random scenarios of seed $(SEED)"; \
-		: > "$$result"; \
-		./outboxtest run $$reference --explore-trials $(SOAK) --seed $(SEED) --json "$$result" || status=1; \
-		if [ -n '$(CLOCK)' ] && { grep '"why_real"' "$$result" || ! grep -q '"skipped_seconds"' "$$result"; }; then \
-			echo "$$reference: the clock did not skip"; status=1; \
-		fi; \
+		./outboxtest run $$reference --explore-trials $(SOAK) --seed $(SEED) || status=1; \
 	done; exit $$status
 
 .PHONY: replays
@@ -253,8 +243,8 @@ findings: build ## replay each finding and its fix, and update targets/thirdpart
 	$(record) -findings -only '$(NAME)' $(if $(MISSING),-missing) $(if $(ONCE),-once) -- $(FINDINGS)
 
 .PHONY: recall
-recall: build ## which known bugs --quick and the whole sweep find; updates targets/thirdparty/recall.md. It measures the mutants, or NAME=losses, all, none, river; DEPTH=whole; CLOCK=skip
-	$(record) -recall -only '$(NAME)' -depth '$(DEPTH)' $(if $(CLOCK),-must-skip) -- $(RECALL)
+recall: build ## which known bugs --quick and the whole sweep find; updates targets/thirdparty/recall.md. It measures the mutants, or NAME=losses, all, none, river; DEPTH=whole
+	$(record) -recall -only '$(NAME)' -depth '$(DEPTH)' -- $(RECALL)
 
 .PHONY: picture
 picture: build ## update the README's picture of the HTML report; needs Chromium
@@ -282,7 +272,7 @@ busy: ## run the main job on an overloaded machine; the verdicts must stay the s
 
 .PHONY: build
 build: ## build the command as ./outboxtest
-	$(if $(CLOCK),go run ./tools/clockbuild,go build) -o outboxtest ./cmd/outboxtest
+	go build -o outboxtest ./cmd/outboxtest
 
 .PHONY: release
 release: ## build and test the archives and the container image of this commit, in dist/; ARCHIVES=linux-amd64 for one system

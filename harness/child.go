@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/host/goclock/follow"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial/roles"
 	"github.com/outboxtest/outboxtest/targets"
@@ -20,6 +22,9 @@ func Child(list ...targets.Target) {
 	role := os.Getenv(roles.RoleEnvVar)
 	if role == "" {
 		return
+	}
+	if strings.HasPrefix(role, "target/") {
+		follow.Start()
 	}
 	if err := session.RunRole(context.Background(), role, list); err != nil {
 		fmt.Fprintf(os.Stderr, "%s: %v\n", role, err)

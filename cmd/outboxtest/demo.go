@@ -142,7 +142,7 @@ func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, sho
 	} else if slices.Contains(b.Target.Claims, properties.PerCustomerOrder) {
 		o.Orders = 2 // a test of event ordering needs two events of one customer
 	}
-	result, err := s.Run(ctx, b.Target, o)
+	result, err := s.Run(ctx, b.OnFastestClock(), o)
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 // findTarget returns the built-in target with this name, or else loads the manifest at this path.
 func (a *cliApp) findTarget(name string) (targets.Target, error) {
 	if b, ok := builtin.Find(name); ok {
-		return b.Target, nil
+		return b.OnFastestClock(), nil
 	}
 	info, err := os.Stat(name)
 	switch {

@@ -4,6 +4,7 @@ package builtin
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -30,7 +31,18 @@ type Builtin struct {
 	// Description is a one-line summary of the target. For a mutant, the summary describes the bug.
 	Description string
 
-	hasBugInConsumer bool
+	hasBugInConsumer, readsLog bool
+}
+
+// OnFastestClock returns the target as the command runs it. The field Target is on the real clock, as Go functions are by default.
+//
+// The targets have short timeouts, so that they recover quickly in real time. Their heartbeats and long polls would allow only
+// tiny steps of the clock. So only a target that has neither skips time.
+func (b Builtin) OnFastestClock() targets.Target {
+	if !b.readsLog && brokers.Of(b.Target.Broker.Kind).Kind == brokers.NATS {
+		b.Target.Clock = manifest.ClockAuto
+	}
+	return b.Target
 }
 
 // SupportsBroker reports whether the target can run on a kind of broker.
@@ -82,7 +94,7 @@ func All() []Builtin {
 		}
 		all = append(all, Builtin{
 			Name: e.name, Brokers: e.brokerKinds, NeutralName: e.neutralName, Target: t, ReferenceName: family, ExpectedViolation: e.expectedViolation, Description: e.description,
-			Incident: incident, hasBugInConsumer: e.mutatedRole == targets.RoleConsumer,
+			Incident: incident, hasBugInConsumer: e.mutatedRole == targets.RoleConsumer, readsLog: strings.HasPrefix(family, "cdc") || family == "binlog",
 		})
 	}
 	return all

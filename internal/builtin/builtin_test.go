@@ -199,3 +199,13 @@ func TestATargetHasASchemaForEachOfItsDatabases(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyATargetWithoutHeartbeatsSkipsTime(t *testing.T) {
+	for name, want := range map[string]bool{
+		"polling": true, "save-then-send": true, "shop": true, "cdc-orders": false, "slot-made-anew": false, "binlog": false, "flush-cut-short": false,
+	} {
+		if b, isFound := Find(name); !isFound || (b.OnFastestClock().Clock == manifests.ClockAuto) != want {
+			t.Errorf("%s: want %v", name, want)
+		}
+	}
+}

@@ -21,19 +21,19 @@ func slowGoRelay(t *testing.T, file string) targets.Target {
 
 func TestAGoRelayFollowsTheClock(t *testing.T) {
 	const outage = `faults: [{at: 'relay.0/broker "publish" #1 before', do: cut, for: 6m}]`
-	goRun, refusesOverlay := slowGoRelay(t, "manifest.yaml"), slowGoRelay(t, "manifest.yaml")
+	goRun, refusesLinkStep := slowGoRelay(t, "manifest.yaml"), slowGoRelay(t, "manifest.yaml")
 	goRun.Build, goRun.Relay.Start = nil, []string{"go", "run", "."}
-	refusesOverlay.Build = []targets.Command{{Run: []string{"sh", "-c", "! go env GOFLAGS | grep -q overlay && go build -o bin/plain ."}}}
-	refusesOverlay.Relay.Start = []string{"bin/plain"}
+	refusesLinkStep.Build = []targets.Command{{Run: []string{"sh", "-c", "! go env GOFLAGS | grep -q toolexec && go build -o bin/plain ."}}}
+	refusesLinkStep.Relay.Start = []string{"bin/plain"}
 	for name, c := range map[string]struct {
 		target          targets.Target
 		faults, whyReal string
 		violated        []string
 	}{
-		"it retries for ever":              {target: slowGoRelay(t, "manifest.yaml"), faults: outage},
-		"it gives up":                      {target: slowGoRelay(t, "gives-up.yaml"), faults: outage, violated: []string{properties.NoLostEvent}},
-		"it starts with go run":            {target: goRun, faults: outage},
-		"its build fails with the overlay": {target: refusesOverlay, whyReal: "no build step has put on the clock"},
+		"it retries for ever":                {target: slowGoRelay(t, "manifest.yaml"), faults: outage},
+		"it gives up":                        {target: slowGoRelay(t, "gives-up.yaml"), faults: outage, violated: []string{properties.NoLostEvent}},
+		"it starts with go run":              {target: goRun, faults: outage},
+		"its build fails with the link step": {target: refusesLinkStep, whyReal: "no build step has put on the clock"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := borrowSession(t)

@@ -14,10 +14,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/outboxtest/outboxtest/internal/host/goclock"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
-// The library and goclock/source/runtime.go have the same values.
+// The library has the same values, and goclock/follow has the longest slice.
 const (
 	shortestSlice     = 2 * time.Millisecond
 	longestSlice      = 50 * time.Millisecond
@@ -45,6 +46,7 @@ type Clock struct {
 	libraryPath, path string
 	mapping           []byte
 	page              *page
+	goPrograms        *goclock.Waker
 	alertSince        time.Duration
 }
 
@@ -63,6 +65,9 @@ func (l *Library) NewClock() (_ *Clock, err error) {
 		return nil, fmt.Errorf("map the clock's file: %w", err)
 	}
 	c.page = (*page)(unsafe.Pointer(&c.mapping[0]))
+	if c.goPrograms, err = goclock.NewWaker(c.path); err != nil {
+		return nil, fmt.Errorf("make the clock's pipe: %w", err)
+	}
 	return c, nil
 }
 
@@ -73,7 +78,7 @@ func (c *Clock) Close() error {
 	if c == nil {
 		return nil
 	}
-	return errors.Join(unix.Munmap(c.mapping), os.Remove(c.path), os.Remove(c.reportPath()))
+	return errors.Join(unix.Munmap(c.mapping), c.goPrograms.Close(), os.Remove(c.path), os.Remove(c.reportPath()))
 }
 
 // ServerEnv returns the variables that put a server on the clock. Its other timers, such as statement_timeout, stay real.
@@ -147,6 +152,7 @@ func (c *Clock) Advance(d time.Duration) {
 	p.steps[p.stepCount.Load()%maxSteps] = step{at: now.Nano(), skipped: p.skipped.Load() + int64(d)}
 	p.stepCount.Add(1)
 	p.skipped.Add(int64(d))
+	c.goPrograms.Wake()
 }
 
 // SettleTime returns the real time that has to pass after a step of the clock.

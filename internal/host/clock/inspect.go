@@ -58,7 +58,7 @@ func (c *Clock) whyNotOnClock(pid int) string {
 	name, pageCount := filepath.Base(program), c.countReadersOfPage(mappings)
 	lacksLibrary := name + " is a static binary, or was started without LD_PRELOAD"
 	build, notGo := buildinfo.ReadFile(dir + "/exe")
-	// The library and Go's edited runtime each map the page once, and a program that uses cgo has both.
+	// The library and package follow each map the page once, and a program that uses cgo has both.
 	switch hasLibrary := bytes.Contains(mappings, []byte(ShippedName)); {
 	case notGo != nil && pageCount == 0:
 		return lacksLibrary
@@ -84,7 +84,7 @@ func (c *Clock) countReadersOfPage(mappings []byte) (n int) {
 
 // isGoTool is true for "go run" and its compiler. They only wait for their children, which are inspected too.
 func isGoTool(build *buildinfo.BuildInfo) bool {
-	return build.Main.Path == "" && strings.HasPrefix(build.Path, "cmd/")
+	return build.Main.Path == "" && strings.HasPrefix(build.Path, "cmd/") || goclock.IsLinkStep(build)
 }
 
 // hasCCode reports whether a Go program has a section that only a C compiler writes.

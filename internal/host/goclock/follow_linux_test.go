@@ -27,7 +27,7 @@ func check(t *testing.T, err error) {
 func build(t *testing.T, script string, env ...string) string {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("it compiles Go's runtime")
+		t.Skip("it builds programs")
 	}
 	program := filepath.Join(t.TempDir(), "waiter")
 	s := proc.Spec{Argv: []string{"sh", "-c", script}, Dir: "testdata/waiter", Env: append(os.Environ(), append(env, "OUT="+program)...)}
@@ -104,8 +104,8 @@ func TestAProgramFollowsTheClock(t *testing.T) {
 
 func TestAProgramThatWouldNotFollowIsNamed(t *testing.T) {
 	for flags, want := range map[string]string{
-		"-overlay=":             "no build step has put on the clock",
-		"-overlay= -tags=withc": "no build step has put on the clock", // the library has mapped the page
+		"&& go build -o $OUT -toolexec=":           "no build step has put on the clock",
+		"-toolexec= -tags=withc":                   "no build step has put on the clock", // the library has mapped the page
 		"-tags=withc -ldflags=-extldflags=-static": "static binary",
 	} {
 		program, c := build(t, "go build -o $OUT "+flags), usedClock(t)
@@ -127,22 +127,14 @@ func TestWithoutTheVariableAProgramIsAPlainOne(t *testing.T) {
 	}
 }
 
-func TestAToolchainInTheModuleCache(t *testing.T) {
-	root, err := exec.CommandContext(t.Context(), "go", "env", "GOROOT").Output()
-	check(t, err)
-	modules := t.TempDir()
-	downloaded := filepath.Join(modules, "toolchain")
-	check(t, os.Symlink(strings.TrimSpace(string(root)), downloaded))
-	wantToFollow(t, build(t, "go build -o $OUT", "GOMODCACHE="+modules, "GOROOT="+downloaded, "PATH="+downloaded+"/bin:"+os.Getenv("PATH")))
+func TestABuiltProgramIsOnlyLinkedAgain(t *testing.T) {
+	const script = `go build -toolexec= -o $OUT && go build -x -o $OUT 2>$OUT.log && grep '/link ' $OUT.log && ! grep '/compile ' $OUT.log`
+	wantToFollow(t, build(t, script))
 }
 
-func TestAProgramShowsWhetherItHasTheOverlay(t *testing.T) {
-	for flags, want := range map[string]bool{"-ldflags=-s": true, "-overlay=": false} {
-		if got := goclock.IsBuiltWithOverlay(build(t, "go build -o $OUT "+flags)); got != want {
-			t.Errorf("with %s the answer is %v", flags, got)
-		}
-	}
-	if goclock.IsBuiltWithOverlay("/proc/self/exe") {
-		t.Error("the text that the function searches for counts as the overlay")
-	}
+func TestAProgramThatStartsAfterASkipNeverSeesTheRealTime(t *testing.T) {
+	program, c := build(t, "go build -o $OUT"), usedClock(t)
+	c.Advance(time.Hour)
+	_, output := start(t, program, c.Env(nil))
+	wantTime(t, output, c.Now())
 }

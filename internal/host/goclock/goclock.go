@@ -1,12 +1,11 @@
-// Package goclock builds Go programs that can follow the clock of package clock. They bypass the C library, so a build overlay
-// makes a few edits in Go's runtime instead. Such a program behaves as a plain one unless the harness starts it on a clock.
+// Package goclock builds Go programs that can follow the clock of package clock. They bypass the C library, so a step before
+// the linker adds package follow to them. Such a program behaves as a plain one unless the harness starts it on a clock.
 package goclock
 
 import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -15,50 +14,43 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
-// Overlay changes a command so that the Go programs which it builds can follow the clock.
-type Overlay struct {
-	env []string
-	// program takes the place of the go command, unless it is empty.
-	program string
-}
+// LinkStep changes a command so that the Go programs which it builds can follow the clock.
+type LinkStep struct{ variable string }
 
-// For returns the overlay for a command that may run Go's compiler, directly or through make or a script. It returns nil if
-// the command has no Go source, or if its toolchain cannot take the overlay. The first call for a toolchain compiles its runtime.
-func For(ctx context.Context, s proc.Spec) *Overlay {
+// For returns the link step for a command that may run Go's compiler, directly or through make or a script. It returns nil if
+// the command has no Go source, or if its toolchain cannot take the link step. The first call for a toolchain runs a self-test.
+func For(ctx context.Context, s proc.Spec) *LinkStep {
 	if runtime.GOOS != "linux" || !slices.Contains([]string{"amd64", "arm64"}, runtime.GOARCH) || len(s.Argv) == 0 {
 		return nil
 	}
 	t, isFound := toolchainOf(ctx, s)
-	if !isFound || !t.takesOverlay() {
+	if !isFound || !t.takesLinkStep() {
 		return nil
 	}
 	c, err := cacheFor(t.GOVERSION)
 	if err != nil || os.MkdirAll(c.dir, 0o700) != nil {
 		return nil
 	}
-	o, err := c.prepare(ctx, t, s.Env)
+	step, err := c.prepare(ctx, t, s.Env)
 	// The file only makes the words of WhyNotFollowing more exact.
 	if err == nil {
 		_ = os.Remove(c.failurePath())
 	} else if ctx.Err() == nil {
 		_ = atomicfile.WriteBytes(c.failurePath(), []byte(err.Error()))
 	}
-	return o
+	return step
 }
 
-// Apply returns the command with the overlay. A nil overlay changes nothing.
-func (o *Overlay) Apply(s proc.Spec) proc.Spec {
-	if o == nil {
+// Apply returns the command with the link step. A nil link step changes nothing.
+func (step *LinkStep) Apply(s proc.Spec) proc.Spec {
+	if step == nil {
 		return s
 	}
-	s.Env = slices.Concat(s.Env, o.env)
-	if o.program != "" && isGo(s.Argv[0]) {
-		s.Argv = slices.Concat([]string{o.program}, s.Argv[1:])
-	}
+	s.Env = append(slices.Clip(s.Env), step.variable)
 	return s
 }
 
-// WhyNotFollowing explains a program that the given version of Go has built without the overlay.
+// WhyNotFollowing explains a program that the given version of Go has built without the link step.
 func WhyNotFollowing(program, goVersion string) string {
 	if !isKnownVersion(goVersion) {
 		return fmt.Sprintf("%s was built with %s, and the clock knows only %s to %s", program, goVersion, oldestVersion, newestVersion)
@@ -71,29 +63,16 @@ func WhyNotFollowing(program, goVersion string) string {
 	return program + " is a Go program that no build step has put on the clock"
 }
 
-func (c cache) prepare(ctx context.Context, t toolchain, env []string) (_ *Overlay, err error) {
-	o, root := &Overlay{}, t.GOROOT
-	if t.isDownloaded() {
-		// Go takes no overlay for a path in its module cache. A toolchain that is started directly keeps the GOROOT that it is given.
-		if root, err = c.link(root); err != nil {
-			return nil, err
-		}
-		bin := filepath.Join(root, "bin")
-		o.program, o.env = filepath.Join(bin, "go"), []string{"GOROOT=" + root, "PATH=" + bin + ":" + valueOf(env, "PATH")}
-	}
-	file, err := c.writeOverlay(root)
+func (c cache) prepare(ctx context.Context, t toolchain, env []string) (*LinkStep, error) {
+	program, err := c.install(ctx, t, env)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.selfTest(ctx, root, file, env); err != nil {
-		return nil, err
-	}
-	variable, err := c.variableThatAdds("-overlay="+file, t, env)
+	variable, err := c.variableThatAdds(toolexecFlag(program), t, env)
 	if err != nil {
 		return nil, err
 	}
-	o.env = append(o.env, variable)
-	return o, nil
+	return &LinkStep{variable}, nil
 }
 
 // variableThatAdds returns an entry of the environment that adds a flag to the user's GOFLAGS. If that variable is not set, it

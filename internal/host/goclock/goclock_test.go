@@ -19,17 +19,17 @@ func writeFile(t *testing.T, path, content string) string {
 	return path
 }
 
-func TestWhichToolchainsTakeTheOverlay(t *testing.T) {
+func TestWhichToolchainsTakeTheLinkStep(t *testing.T) {
 	for c, want := range map[toolchain]bool{
-		{GOVERSION: "go1.25.1"}:                             true,
-		{GOVERSION: "go1.25.1 X:jsonv2"}:                    true,
-		{GOVERSION: "go1.26.0-X:nodwarf5"}:                  true,
-		{GOVERSION: "go1.20.14"}:                            false,
-		{GOVERSION: "go1.99.0"}:                             false,
-		{GOVERSION: "devel go1.26-abcdef"}:                  false,
-		{GOVERSION: "go1.25.1", GOFLAGS: "-overlay=o.json"}: false,
+		{GOVERSION: "go1.25.1"}:                              true,
+		{GOVERSION: "go1.25.1 X:jsonv2"}:                     true,
+		{GOVERSION: "go1.26.0-X:nodwarf5"}:                   true,
+		{GOVERSION: "go1.20.14"}:                             false,
+		{GOVERSION: "go1.99.0"}:                              false,
+		{GOVERSION: "devel go1.26-abcdef"}:                   false,
+		{GOVERSION: "go1.25.1", GOFLAGS: "-toolexec=tracer"}: false,
 	} {
-		if c.GOOS, c.GOARCH = runtime.GOOS, runtime.GOARCH; c.takesOverlay() != want {
+		if c.GOOS, c.GOARCH = runtime.GOOS, runtime.GOARCH; c.takesLinkStep() != want {
 			t.Errorf("%+v: want %v", c, want)
 		}
 	}
@@ -41,11 +41,11 @@ func TestWhichToolchainsTakeTheOverlay(t *testing.T) {
 func TestTheUsersFlagsStay(t *testing.T) {
 	c := cache{t.TempDir()}
 	own := toolchain{GOFLAGS: "-tags=x", GOENV: writeFile(t, filepath.Join(c.dir, "env"), "GOPROXY=off")}
-	if got, err := c.variableThatAdds("-overlay=a b", own, []string{"GOFLAGS=-tags=x"}); got != `GOFLAGS=-tags=x "-overlay=a b"` {
+	if got, err := c.variableThatAdds("-toolexec=a b", own, []string{"GOFLAGS=-tags=x"}); got != `GOFLAGS=-tags=x "-toolexec=a b"` {
 		t.Errorf("got %s: %v", got, err)
 	}
-	variable, _ := c.variableThatAdds("-overlay=a", own, nil)
-	if got, err := os.ReadFile(strings.TrimPrefix(variable, "GOENV=")); string(got) != "GOPROXY=off\nGOFLAGS=-tags=x -overlay=a\n" {
+	variable, _ := c.variableThatAdds("-toolexec=a", own, nil)
+	if got, err := os.ReadFile(strings.TrimPrefix(variable, "GOENV=")); string(got) != "GOPROXY=off\nGOFLAGS=-tags=x -toolexec=a\n" {
 		t.Errorf("got %s: %v", got, err)
 	}
 }

@@ -3,49 +3,13 @@ package goclock
 import (
 	"cmp"
 	"context"
-	_ "embed"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 )
-
-//go:embed source/selftest.go
-var selfTestSource string
-
-// selfTest builds a program with the toolchain in root, and checks that it follows the clock. The cache remembers a pass. The
-// environment is that of the service's build, which thus finds the runtime compiled.
-func (c cache) selfTest(ctx context.Context, root, overlay string, env []string) (err error) {
-	passed := c.path("passed", overlay+selfTestSource)
-	if exists(passed) {
-		return nil
-	}
-	source, err := c.store("selftest.go", selfTestSource)
-	if err != nil {
-		return err
-	}
-	dir, err := os.MkdirTemp(c.dir, "selftest-")
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	program := filepath.Join(dir, "selftest")
-	build := exec.CommandContext(ctx, filepath.Join(root, "bin", "go"), "build", "-overlay", overlay, "-o", program, source)
-	// Without modules, Go ignores flags such as -mod=vendor in GOFLAGS.
-	build.Dir, build.Env = dir, slices.Concat(env, []string{"GOROOT=" + root, "GOTOOLCHAIN=local", "GO111MODULE=off"})
-	if err := run(build); err != nil {
-		return fmt.Errorf("the self-test does not compile: %w", err)
-	}
-	if err := runWhileSkipping(ctx, program); err != nil {
-		return fmt.Errorf("the self-test failed: %w", err)
-	}
-	return os.WriteFile(passed, nil, 0o600)
-}
 
 // runWhileSkipping skips days until the program ends. The skipped time is the first field of a clock's file.
 func runWhileSkipping(ctx context.Context, program string) error {
@@ -59,11 +23,15 @@ func runWhileSkipping(ctx context.Context, program string) error {
 	if err := page.Truncate(pageSize); err != nil {
 		return err
 	}
+	waker, err := NewWaker(page.Name())
+	if err != nil {
+		return err
+	}
+	defer waker.Close()
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program)
-	// The periodic garbage collection would wake the scheduler even without slices.
-	cmd.Env = []string{"OUTBOXTEST_CLOCK=" + page.Name(), "GOGC=off"}
+	cmd.Env = []string{"OUTBOXTEST_CLOCK=" + page.Name()}
 	ended := make(chan error, 1)
 	go func() { ended <- run(cmd) }()
 	for skipped := uint64(step); ; skipped += step {
@@ -77,6 +45,7 @@ func runWhileSkipping(ctx context.Context, program string) error {
 			if _, err := page.WriteAt(binary.NativeEndian.AppendUint64(nil, skipped), 0); err != nil {
 				return err
 			}
+			waker.Wake()
 		}
 	}
 }

@@ -16,34 +16,26 @@ import (
 func fakeGo(t *testing.T, compiled string) proc.Spec {
 	t.Helper()
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	root, contentByFile := t.TempDir(), map[string]string{}
-	for _, e := range runtimeEdits() {
-		contentByFile[e.file] += e.before
-		writeFile(t, filepath.Join(root, "src/runtime", e.file), contentByFile[e.file])
-	}
+	root := t.TempDir()
 	settings, _ := json.Marshal(toolchain{GOROOT: root, GOVERSION: newestVersion, GOOS: runtime.GOOS, GOARCH: runtime.GOARCH})
 	program := writeFile(t, filepath.Join(root, "compiled"), "#!/bin/sh\n"+compiled)
-	script := fmt.Sprintf("#!/bin/sh\nif [ $1 = env ]; then echo '%s'; else mv %s $5; fi", settings, program)
+	script := fmt.Sprintf("#!/bin/sh\nif [ $1 = env ]; then echo '%s'; else cp %s $4; fi", settings, program)
 	return proc.Spec{Argv: []string{writeFile(t, filepath.Join(root, "bin/go"), script), "build"}, Dir: root, Env: os.Environ()}
 }
 
 func TestAPassedSelfTestIsNotRepeated(t *testing.T) {
-	s := fakeGo(t, "true") // it can compile only once
-	first, second := For(t.Context(), s), For(t.Context(), s)
+	s := fakeGo(t, "true")
+	first := For(t.Context(), s)
+	writeFile(t, filepath.Join(s.Dir, "compiled"), "#!/bin/sh\nfalse")
+	second := For(t.Context(), s)
 	if first == nil || fmt.Sprint(first) != fmt.Sprint(second) {
 		t.Errorf("got %v and then %v", first, second)
 	}
 }
 
-func TestAToolchainThatFailsGetsNoOverlay(t *testing.T) {
+func TestAToolchainThatFailsGetsNoLinkStep(t *testing.T) {
 	s := fakeGo(t, "echo too late; false")
-	wantReason := func(want string) {
-		t.Helper()
-		if o, why := For(t.Context(), s), WhyNotFollowing("relay", newestVersion); o != nil || !strings.Contains(why, want) {
-			t.Errorf("got %v, and the reason %q", o, why)
-		}
+	if step, why := For(t.Context(), s), WhyNotFollowing("relay", newestVersion); step != nil || !strings.Contains(why, "the self-test failed: too late") {
+		t.Errorf("got %v, and the reason %q", step, why)
 	}
-	wantReason("the self-test failed: too late")
-	writeFile(t, filepath.Join(s.Dir, "src/runtime/proc.go"), "package runtime")
-	wantReason("runtime/proc.go differs")
 }

@@ -3,6 +3,7 @@ package goclock
 import (
 	"context"
 	"encoding/json"
+	"go/version"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -15,7 +16,7 @@ import (
 )
 
 // toolchain holds what "go env" says.
-type toolchain struct{ GOROOT, GOVERSION, GOMODCACHE, GOFLAGS, GOENV, GOOS, GOARCH string }
+type toolchain struct{ GOROOT, GOVERSION, GOFLAGS, GOENV, GOOS, GOARCH string }
 
 // toolchainOf returns the toolchain that a command would use, which depends on the go.mod of its source.
 func toolchainOf(ctx context.Context, s proc.Spec) (t toolchain, isFound bool) {
@@ -25,7 +26,7 @@ func toolchainOf(ctx context.Context, s proc.Spec) (t toolchain, isFound bool) {
 	} else if dir = findGoSource(s.Dir); dir == "" {
 		return t, false
 	}
-	cmd := exec.CommandContext(ctx, program, "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE", "GOFLAGS", "GOENV", "GOOS", "GOARCH")
+	cmd := exec.CommandContext(ctx, program, "env", "-json", "GOROOT", "GOVERSION", "GOFLAGS", "GOENV", "GOOS", "GOARCH")
 	cmd.Dir, cmd.Env = dir, s.Env
 	output, err := cmd.Output()
 	isFound = err == nil && json.Unmarshal(output, &t) == nil
@@ -80,14 +81,19 @@ func isGoSource(e fs.DirEntry) bool {
 	return e.Name() == "go.mod" || filepath.Ext(e.Name()) == ".go" && !strings.HasSuffix(e.Name(), "_test.go")
 }
 
-// takesOverlay is false if the user has an overlay already, because Go reads only one.
-func (t toolchain) takesOverlay() bool {
+// takesLinkStep is false if the user has a -toolexec already, because Go reads only one.
+func (t toolchain) takesLinkStep() bool {
 	isForThisMachine := t.GOOS == runtime.GOOS && t.GOARCH == runtime.GOARCH
-	return isForThisMachine && isKnownVersion(t.GOVERSION) && !strings.Contains(t.GOFLAGS, "-overlay=")
+	return isForThisMachine && isKnownVersion(t.GOVERSION) && !strings.Contains(t.GOFLAGS, "-toolexec=")
 }
 
-// isDownloaded reports whether Go has fetched the toolchain because a go.mod asks for it.
-func (t toolchain) isDownloaded() bool {
-	relative, err := filepath.Rel(t.GOMODCACHE, t.GOROOT)
-	return err == nil && filepath.IsLocal(relative)
+// A newer runtime may read the time or wait in a way that neither package follow nor the self-test knows. The build constraints of
+// that package name the version after the newest.
+const oldestVersion, newestVersion = "go1.21", "go1.27"
+
+// isKnownVersion takes a text such as "go1.25.1 X:jsonv2".
+func isKnownVersion(text string) bool {
+	name, _, _ := strings.Cut(text, " ")
+	language := version.Lang(name)
+	return version.Compare(language, oldestVersion) >= 0 && version.Compare(language, newestVersion) <= 0
 }

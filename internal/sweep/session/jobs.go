@@ -96,6 +96,9 @@ func (s *Session) chosenDatabase() databases.Kind {
 // OnChosenServers returns the target as it runs on the kinds of server that the session's options name, if they name any.
 func (s *Session) OnChosenServers(target targets.Target) (targets.Target, error) {
 	if _, kind := s.Options.brokerSourceAndKind(); kind != "" {
+		if isBuiltin(target) && kind != target.Broker.Kind {
+			target.Clock = "" // its timeouts for the other brokers are too short for a clock that skips
+		}
 		target = manifest.OnBroker(target, kind)
 	}
 	own, chosen := databases.Of(target.Database.Kind), s.chosenDatabase()
@@ -104,7 +107,7 @@ func (s *Session) OnChosenServers(target targets.Target) (targets.Target, error)
 		return target, nil
 	case target.Database.Kind != "" && databases.Of(chosen).Dialect != own.Dialect:
 		name, fix := target.Name, "leave that flag out, or change the key database in the manifest"
-		if target.Ref != "" && len(target.Go) > 0 { // a built-in target runs under a neutral name, and its manifest cannot be changed
+		if isBuiltin(target) { // a built-in target runs under a neutral name, and its manifest cannot be changed
 			name, fix = target.Ref, "leave that flag out, or choose another target from outboxtest list"
 		}
 		return target, sweep.InputErrorf("%s needs %s, but %s chooses %s: %s", name, own.DisplayName, s.Options.DatabaseFlag, databases.Of(chosen).DisplayName, fix)
@@ -115,6 +118,8 @@ func (s *Session) OnChosenServers(target targets.Target) (targets.Target, error)
 	}
 	return target, nil
 }
+
+func isBuiltin(target targets.Target) bool { return target.Ref != "" && len(target.Go) > 0 }
 
 // CheckRefusals returns an [sweep.InputError] if a fault names a refusal that the target's broker or database does not have.
 func (s *Session) CheckRefusals(target targets.Target, list []faults.Fault) error {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/outboxtest/outboxtest/internal/host/goclock"
+	"github.com/outboxtest/outboxtest/internal/host/goclock/follow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -44,8 +44,10 @@ func WhyTargetNeedsRealClock(t targets.Target) string {
 	switch {
 	case t.Clock == manifest.ClockReal:
 		return "the manifest asks for it"
-	case len(t.Go) > 0 && !goclock.IsBuiltWithOverlay("/proc/self/exe"):
+	case len(t.Go) > 0 && t.Clock != manifest.ClockAuto: // Go functions skip only if they ask for it
 		return "the target runs in the harness's own binary"
+	case len(t.Go) > 0 && !follow.IsSupported:
+		return "the harness's own binary cannot follow the clock on this system, or with its version of Go"
 	case slices.ContainsFunc(processes, targets.Process.InContainer):
 		return "a part of the target runs in a container"
 	case t.Relay.Debezium.IsSet():

@@ -54,14 +54,14 @@ func buildEnvironment(own map[string]string) []string {
 	return env
 }
 
-// tryBuildOnClock runs a command with the overlay that puts Go programs on the clock, and returns that overlay. It returns nil
-// if there is none, or if the command fails. The overlay may have caused that, so only a failure without it is the user's.
-func tryBuildOnClock(ctx context.Context, s proc.Spec) *goclock.Overlay {
-	overlay := goclock.For(ctx, s)
-	if overlay == nil || runCommand(ctx, StageBuild, overlay.Apply(s), 0) != nil {
+// tryBuildOnClock runs a command with the link step that puts Go programs on the clock, and returns that step. It returns nil
+// if there is none, or if the command fails. The step may have caused that, so only a failure without it is the user's.
+func tryBuildOnClock(ctx context.Context, s proc.Spec) *goclock.LinkStep {
+	step := goclock.For(ctx, s)
+	if step == nil || runCommand(ctx, StageBuild, step.Apply(s), 0) != nil {
 		return nil
 	}
-	return overlay
+	return step
 }
 
 // installConnectWorker installs Kafka Connect and Debezium, if they are the target's relay.

@@ -11,10 +11,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
-// PutGoRunOnClock compiles the roles that start with "go run" for the clock. A start could not wait for that, because all
-// dependencies compile anew. A role that does not compile in this way starts as the user wrote it.
+// PutGoRunOnClock compiles the roles that start with "go run" for the clock. A start could not wait for that.
+// A role that does not compile in this way starts as the user wrote it.
 func (l *Launcher) PutGoRunOnClock(ctx context.Context) {
-	l.goOverlayByRole = map[string]*goclock.Overlay{}
+	l.goLinkStepByRole = map[string]*goclock.LinkStep{}
 	for _, role := range l.TestedRoles() {
 		p := l.Target.Process(role)
 		argv := goRunWithoutRunning(p.Start)
@@ -25,7 +25,7 @@ func (l *Launcher) PutGoRunOnClock(ctx context.Context) {
 			Name: role + ".start", Argv: argv, Dir: l.Target.WorkDir(p), Env: buildEnvironment(p.Env), Guard: l.Guard,
 			LogPath: filepath.Join(l.LogsDir, "go-run.log"), Secrets: l.Secrets,
 		}
-		l.goOverlayByRole[role] = tryBuildOnClock(ctx, s)
+		l.goLinkStepByRole[role] = tryBuildOnClock(ctx, s)
 	}
 }
 

@@ -56,7 +56,7 @@ type Launcher struct {
 	authority     *authority.Authority   // set by Prepare if the manifest has tls
 	trustDir      string                 // the folder with its certificate
 
-	goOverlayByRole map[string]*goclock.Overlay // set by PutGoRunOnClock
+	goLinkStepByRole map[string]*goclock.LinkStep // set by PutGoRunOnClock
 }
 
 // Prepare builds the target's images and creates its schema in the template database.

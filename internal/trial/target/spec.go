@@ -91,7 +91,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 		in.besideScript, err = l.besideScript(in.ID.Role+".beside", p.Beside, a)
 	}
 	if !in.IsBuiltin {
-		*s = l.goOverlayByRole[in.ID.Role].Apply(*s)
+		*s = l.goLinkStepByRole[in.ID.Role].Apply(*s)
 		s.Env = l.Clock.Env(withTrust(s.Env, a.TLS))
 	}
 	if err == nil && !p.InContainer() && l.ClassArchives != nil {

@@ -23,7 +23,7 @@ event: {order: 'body:$.order', id: 'header:Event-Id', type: 'body:$.type', seque
 drain: {polls: 3, seconds: 0.2}
 claims: [writes-survive-broker-outage, one-event-per-change, every-change-has-event, events-in-order]
 limits: {replicas: 1}
-# A built-in target is on the real clock, so the alarm's times are seconds in place of minutes.
+# A built-in target may be on the real clock, so the alarm's times are seconds in place of minutes.
 alarm:
   sql: SELECT 1 FROM outbox WHERE published_at IS NULL AND created_at < now() - interval '2' second
   within: 4s

@@ -32,8 +32,8 @@ func openNATS(url, topic string) (*natsClient, error) {
 		nats.Timeout(500*time.Millisecond),
 		nats.RetryOnFailedConnect(true),
 		nats.MaxReconnects(-1),
-		nats.ReconnectWait(10*time.Millisecond),
-		nats.ReconnectJitter(5*time.Millisecond, 5*time.Millisecond),
+		// A client that tries all the time is never idle, and the clock could not skip its outage.
+		nats.CustomReconnectDelay(func(attempts int) time.Duration { return min(time.Duration(attempts)*minPause, maxErrorPause) }),
 		// While the connection is down, a publish fails at once. Otherwise the event would wait in a memory
 		// buffer, which is lost if the process dies.
 		nats.ReconnectBufSize(-1),

@@ -1,3 +1,3 @@
-module waiter
+module a.test/waiter
 
 go 1.21

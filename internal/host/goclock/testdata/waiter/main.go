@@ -2,15 +2,18 @@
 package main
 
 import (
+	_ "os" // as every service has
 	"runtime"
 	"sync/atomic"
 	"time"
+
+	"a.test/waiter/early"
 )
 
 func main() {
 	runtime.GOMAXPROCS(1)
 	timer := time.NewTimer(time.Hour)
-	println(time.Now().Unix())
+	println(early.Start.Unix())
 	<-timer.C
 	// This loop ends only if the thread that preempts goroutines has noticed the skip too.
 	var hasRun atomic.Bool
