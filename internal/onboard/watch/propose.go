@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -283,11 +284,18 @@ func (in *Init) renewProposals() {
 
 // buildAndObserve reports a failed build as a failed start.
 func buildAndObserve(ctx context.Context, s *session.Session, o Options) (*Findings, error) {
-	err := s.Build(ctx, o.Target, nil)
+	hasBuilt := false
+	err := s.Build(ctx, o.Target, func(p sweep.Progress) {
+		hasBuilt = true
+		o.OnProgress("building the service: " + strings.Join(o.Target.Build[p.Done].Run, " "))
+	})
 	if failure, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
 		return &Findings{Failure: new(symptom.Failure(failure, nil))}, nil
 	} else if err != nil {
 		return nil, err
+	}
+	if hasBuilt {
+		o.OnProgress("starting what was built")
 	}
 	return Observe(ctx, s, o)
 }
