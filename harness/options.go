@@ -99,6 +99,8 @@ type Options struct {
 	SkipSweep bool
 	// StopAtFirst ends the run at the first violation that a replay reproduces. The run goes on after a warning.
 	StopAtFirst bool
+	// SkipShrinking saves each violation with the scenario that has shown it, and does not search for a smaller one.
+	SkipShrinking bool
 	// AllowWarnings leaves a stall on a silent connection a warning even if the silence is asked for by name. Without
 	// this option, such a stall fails a replay, and a run whose Faults list silence.
 	AllowWarnings bool
@@ -257,7 +259,7 @@ func (o Options) sessionOptions() session.Options {
 func (o Options) sweepOptions() sweep.Options {
 	return sweep.Options{
 		Quick: o.Quick, Orders: o.Orders, Faults: o.Faults, PointFilter: o.Points, Depth: o.Depth, Budget: o.Budget, FinishOverdueTrials: o.ProveOverdue,
-		MaxChainLength: o.Chain, Shard: o.Shard, ExploreTime: o.Explore, ExploreTrials: o.ExploreTrials, Seed: o.Seed, SkipSweep: o.SkipSweep,
+		MaxChainLength: o.Chain, Shard: o.Shard, ExploreTime: o.Explore, ExploreTrials: o.ExploreTrials, Seed: o.Seed, SkipSweep: o.SkipSweep, SkipShrinking: o.SkipShrinking,
 		StopAtFirst: o.StopAtFirst, Shrink: o.Shrink, Replays: o.Replays, OutputDir: o.Out, KeepLogsDir: o.KeepLogs, Progress: o.Progress, Log: o.Log,
 		ReplayFlags: o.ReplayFlags(),
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // demoCommand implements the subcommand "outboxtest demo".
@@ -134,7 +135,7 @@ const ordersPerDemoTrial = 1
 func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, showProgress func(harness.Progress)) error {
 	b, o := d.targets[i], d.options
 	o.Progress, o.Orders, o.StopAtFirst = showProgress, ordersPerDemoTrial, b.ExpectedViolation != ""
-	o.Replays = 1 // a row shows only that a replay has reproduced the violation
+	o.Replays, o.SkipShrinking = 1, true // a row shows only that a replay has reproduced the violation
 	if b.Incident != "" {
 		o.Incidents, o.OnlyIncidents, o.Orders = true, []string{b.Incident}, 0
 	} else if b.ExpectedViolation == "" && !d.isWhole || b.ExpectedViolation != "" && len(b.Target.Operations) > 0 { // the quick plan comes to the operations sooner
@@ -142,7 +143,7 @@ func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, sho
 	} else if slices.Contains(b.Target.Claims, properties.PerCustomerOrder) {
 		o.Orders = 2 // a test of event ordering needs two events of one customer
 	}
-	result, err := s.Run(ctx, b.OnFastestClock(), o)
+	result, err := runDemoTarget(ctx, s, b.OnFastestClock(), o)
 	if err != nil {
 		return err
 	}
@@ -154,6 +155,19 @@ func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, sho
 	d.results[i] = result
 	d.progressMeter.ClearStatusLine()
 	return report.WriteDemoRow(d.textOutput, result, d.textOutput.UseColor)
+}
+
+// runDemoTarget gives a mutant the fault-free runs of the quick plan first. That plan begins with its slowest cells, and a mutant has
+// only one job.
+func runDemoTarget(ctx context.Context, s *harness.Session, t targets.Target, o harness.Options) (harness.Result, error) {
+	if o.Quick && o.StopAtFirst {
+		faultFree := o
+		faultFree.SkipSweep = true
+		if result, err := s.Run(ctx, t, faultFree); err != nil || result.Verdict == properties.Fail {
+			return result, err
+		}
+	}
+	return s.Run(ctx, t, o)
 }
 
 // defaultDemoTargetFamily selects the group of built-in targets that the demo tests by default: the polling

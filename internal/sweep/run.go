@@ -42,7 +42,7 @@ type Options struct {
 	ReplayFlags                                           []string
 	Budget, ExploreTime                                   time.Duration
 	Quick, FinishOverdueTrials, SkipSweep, StopAtFirst    bool
-	Shrink                                                bool
+	Shrink, SkipShrinking                                 bool
 	Shard                                                 report.Shard
 	Seed                                                  uint64
 	Progress                                              func(Progress)

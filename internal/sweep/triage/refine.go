@@ -37,6 +37,9 @@ const (
 // looks for a scenario that fails every time, and then for the smallest such scenario. The better scenario
 // replaces the saved one. Most warnings keep their scenario, because one trial on a silent connection takes minutes.
 func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (err error) {
+	if tr.SkipsShrinking {
+		return nil
+	}
 	f := tr.Findings
 	if f.isWarning(x.property) && !isLargeOperationRun(t) || t.Variant != "" {
 		return nil

@@ -37,6 +37,8 @@ type Triager struct {
 	ReplayCount int
 	// StopAtFirst is true if the run ends at the first violation that a replay reproduces.
 	StopAtFirst bool
+	// SkipsShrinking is true if each violation keeps the scenario that has shown it.
+	SkipsShrinking bool
 	// IsQuick is true if the run has the quick plan, whose user waits for the verdict.
 	IsQuick bool
 	Log     *slog.Logger
