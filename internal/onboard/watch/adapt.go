@@ -73,6 +73,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	if why := in.tryFinalDestination(f); why != "" {
 		return why, nil
 	}
+	if in.hasNoEffectAsDeployed(f) && !f.LacksTables {
+		return "", nil
+	}
 	step := f.Failure.Step
 	// A process that connects only when it has work fails later than at its start.
 	mayLackVariables := slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase ||

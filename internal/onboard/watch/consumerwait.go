@@ -31,7 +31,7 @@ func (w *watcher) awaitConsumers(ctx context.Context, read func() (infer.Seen, e
 			work := workOfConsumers(seen, unsettled, lacksEffects())
 			work.HasUntimedJob = hasUntimedJob && work.Unsettled > 0
 			w.learning.Observe(w.live.Elapsed(), work)
-			if hasSkipped, err = w.skipForTasks(ctx, w.live.Elapsed()-begin); err != nil {
+			if hasSkipped, err = w.skipForTasks(ctx, work, w.live.Elapsed()-begin); err != nil {
 				return false, err
 			}
 		}
@@ -42,8 +42,13 @@ func (w *watcher) awaitConsumers(ctx context.Context, read func() (infer.Seen, e
 }
 
 // skipForTasks takes the outlook's next step. The polls are measured first, because the steps stretch a short interval.
-func (w *watcher) skipForTasks(ctx context.Context, waited time.Duration) (bool, error) {
+func (w *watcher) skipForTasks(ctx context.Context, work outlook.ConsumerWork, waited time.Duration) (bool, error) {
 	step := w.learning.NextSkip()
+	if step == 0 && w.maySkipForTriedConsumer(work, waited) {
+		hasSkipped, err := w.skipOnceIdle(ctx, quietTime)
+		w.found.hasSkippedForEffect = w.found.hasSkippedForEffect || hasSkipped
+		return hasSkipped, err
+	}
 	if step == 0 || !w.isPollMeasured && waited < quietTime {
 		return false, nil
 	}

@@ -16,8 +16,12 @@ import (
 
 // provokeDuplicateIfNeeded spares the service a second start if that could show nothing new.
 func (w *watcher) provokeDuplicateIfNeeded(ctx context.Context, seen infer.Seen) ([]infer.Message, error) {
-	isAlone := len(w.consumers())+len(w.Target.Destinations) == 0
-	if isAlone && seen.Infer(w.found.Place.ID != "").IsIDStored {
+	keys := seen.Infer(w.found.Place.ID != "")
+	isTriedInVain := w.TriedConsumer != "" && len(w.laterRequests) == 0 && !keys.EffectsByProgram[w.TriedConsumer].AreKnown()
+	if keys.IsIDStored && isTriedInVain {
+		return nil, nil
+	}
+	if isAlone := len(w.consumers())+len(w.Target.Destinations) == 0; keys.IsIDStored && isAlone {
 		if hasRun, err := w.runSlowTimers(ctx); hasRun || err != nil {
 			return nil, err
 		}

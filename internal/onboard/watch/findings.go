@@ -76,6 +76,10 @@ type Findings struct {
 	// hasConsumerRelayed means that a consumer has polled the outbox, and has published.
 	hasConsumerRelayed                  bool
 	hasRelayPublished, hasRelayReceived bool
+	// hasConsumerPolled means that a consumer has looked for work in a table to which the app adds rows.
+	hasConsumerPolled bool
+	// hasSkippedForEffect means that [Options.MaySkipForEffect] was used.
+	hasSkippedForEffect bool
 	// publisherPolls are the fingerprints of the statements by which it has looked for work in a table to which the app adds rows.
 	publisherPolls []uint32
 	// sharesSubscription is the result of [watcher.hasSharedSubscription].

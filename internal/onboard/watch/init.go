@@ -90,8 +90,12 @@ type Init struct {
 	// isFork is explained at [Init.fork], and triedConsumer is [Options.TriedConsumer].
 	isFork        bool
 	triedConsumer string
+	// slowConsumer is the tried consumer for whose effect the clock must not skip.
+	slowConsumer string
 	// whyLeftOutByName says how each process has failed as a consumer.
 	whyLeftOutByName map[string]string
+	// idleConsumers are the keys of the tried processes that have neither subscribed nor polled a table of the orders.
+	idleConsumers []string
 }
 
 // NewInit reads the hints in the service's folder. It starts nothing.
@@ -206,6 +210,7 @@ func (in *Init) optionsFor(target targets.Target) Options {
 		ShouldStop: in.shouldRestart, NeedsOwnDatabase: in.needsOwnDatabase, IsPortGuessed: in.port == 0, MayBeCache: in.isCacheOnTrial(),
 		MayAddTopics: !in.isGiven[Topic.Key()], ConfiguredTopics: in.Folder.Topics(), DestinationsInTLS: in.destinationsInTLS,
 		TriedConsumer: in.triedConsumer, IsSchemaPresumed: in.presumed.schema, KeepsSchema: !in.isGiven[Schema.Key()] || in.watchesSchemaStep(),
+		MaySkipForEffect: in.triedConsumer != "" && in.triedConsumer != in.slowConsumer,
 		OnProgress:       func(text string) { in.Tell(LabelStep, text) },
 		LacksDestination: func(attempts []isolate.Attempt) bool { return len(in.furtherAttempts(attempts)) > 0 },
 		OtherDestination: func(attempts []isolate.Attempt, f *Findings) brokers.Kind {

@@ -61,6 +61,8 @@ type Options struct {
 	IsPortGuessed bool
 	// TriedConsumer is the key of a program that may be no consumer, or "". The watching ends early if it does not subscribe.
 	TriedConsumer string
+	// MaySkipForEffect lets the clock skip the whole wait for its effect.
+	MaySkipForEffect bool
 	// IsSchemaPresumed ends the watching if the service may create tables itself. KeepsSchema asks for [Findings.SchemaByApp].
 	IsSchemaPresumed, KeepsSchema bool
 	// EndsAtRows ends the watching when the orders' rows are known.

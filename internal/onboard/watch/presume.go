@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"context"
 	"regexp"
 	"slices"
@@ -50,7 +51,7 @@ func (in *Init) watchesSchemaStep() bool {
 
 // revise is [Init.adapt], and may also take back what was presumed.
 func (in *Init) revise(ctx context.Context, f *Findings) (why string, err error) {
-	if why := in.withdrawSchema(f); why != "" {
+	if why := cmp.Or(in.withdrawSchema(f), in.distrustSkippedWait(f)); why != "" {
 		return why, nil
 	}
 	if in.watchesSchemaStep() && f.Failure != nil && f.hasMissedTable {

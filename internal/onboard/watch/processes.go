@@ -30,7 +30,7 @@ func (in *Init) otherProcesses() []hints.Deployed {
 	in.useGivenBinaries()
 	defer in.useRebuiltBinaries()
 	relay, _ := in.processOf(manifest.RoleRelay)
-	running := append([]hints.Proposal{in.app(), relay}, in.sweepers...)
+	running := append([]hints.Proposal{in.app(), relay, in.deployedFormOfApp()}, in.sweepers...)
 	// A command that no file has is the user's way to start the likeliest process.
 	if in.app().Text == "" && len(in.Folder.Starts) > 0 {
 		running[0] = in.Folder.Starts[0]
@@ -43,6 +43,20 @@ func (in *Init) otherProcesses() []hints.Deployed {
 		running = append(running, p)
 	}
 	return slices.DeleteFunc(slices.Clone(in.Folder.Deployed), func(d hints.Deployed) bool { return slices.ContainsFunc(running, d.Is) })
+}
+
+// deployedFormOfApp returns the service that adds flags to the app's command and publishes its port, if none has the command itself.
+func (in *Init) deployedFormOfApp() hints.Proposal {
+	app, command := in.app(), strings.Join(in.Draft.Manifest.App.Start, " ")
+	if app.Text == "" || slices.ContainsFunc(in.Folder.Deployed, func(d hints.Deployed) bool { return d.Is(app) }) {
+		return hints.Proposal{}
+	}
+	for _, d := range in.Folder.Deployed {
+		if strings.HasPrefix(d.Text, command+" -") && d.PublishedPort != 0 && d.PublishedPort == in.appPort() {
+			return d.Proposal
+		}
+	}
+	return hints.Proposal{}
 }
 
 // hasUnknownRelay reports whether the relay has a command that no file has.
@@ -154,6 +168,9 @@ func (in *Init) adoptUnlessWorse(ctx context.Context, start starter, next *Init,
 	f, err := next.startUntilSettled(ctx, start, maxStartsForProcess)
 	if err != nil {
 		return found, "it could not be tried: " + err.Error()
+	}
+	if f.lacksSubscription && !f.hasConsumerPolled {
+		in.idleConsumers = append(in.idleConsumers, next.triedConsumer)
 	}
 	if why := whyWorse(f, found, next.triedConsumer); why != "" {
 		return found, why

@@ -2,6 +2,7 @@ package watch
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -40,7 +41,7 @@ func startFake(_ context.Context, o Options) (*Findings, error) {
 			f.Failure = &diagnosis.Failure{Step: diagnosis.Applied, What: "exited; its log says: hunter2"}
 			return f, nil
 		case "./idle":
-			f.lacksSubscription = true
+			f.lacksSubscription, f.hasConsumerPolled = true, slices.Contains(c.Start, "sweep")
 			return f, nil
 		case "./look":
 			continue
@@ -103,6 +104,30 @@ func TestAConsumerMayMissATypeButNoPartOfOne(t *testing.T) {
 	for other, want := range map[string]bool{`{"id":"b","type":"placed"}`: true, `{"id":"b","type":"paid"}`: false} {
 		if hasMissedSome(infer.Program{Deliveries: []infer.Delivery{{Message: got}}}, []infer.Message{got, {Body: []byte(other)}}, rules) != want {
 			t.Errorf("without %s, want %v", other, want)
+		}
+	}
+}
+
+func TestAProcessIsStartedOnlyIfThatCanShowSomething(t *testing.T) {
+	const api = "api: {build: ., ports: ['8080:8080']}"
+	for services, want := range map[string]int{
+		"api: {build: ., command: ./both --proxy, ports: ['8080:8080']}": 1,
+		"api: {build: ., command: ./both --work, ports: ['9090:8080']}":  2,
+		api + ", a: {build: ., command: ./idle}":                         2,
+		api + ", a: {build: ., command: ./idle sweep}":                   3,
+	} {
+		in := initIn(t, map[string]string{"compose.yaml": "services: {" + services + "}", "Dockerfile": "FROM a\nCOPY . .\nCMD [\"./both\"]", "Makefile": "run:\n\t./both\n", "both": "", "idle": ""})
+		if err := errors.Join(in.Set(Start, "./both"), in.Set(Request, "curl localhost:8080/orders -d a=b")); err != nil {
+			t.Fatal(err)
+		}
+		in.Tell = func(string, string) {}
+		in.Prepare(true)
+		count := 0
+		if _, err := in.watchWith(t.Context(), func(ctx context.Context, o Options) (*Findings, error) {
+			count++
+			return startFake(ctx, o)
+		}); err != nil || count != want {
+			t.Errorf("%s: %d starts (%v), want %d", services, count, err, want)
 		}
 	}
 }

@@ -25,6 +25,7 @@ func (w *watcher) noteRoles(seen infer.Seen) {
 	for _, c := range seen.Changes {
 		if c.Adds() && c.Program == manifest.RoleApp {
 			f.publisherPolls = append(f.publisherPolls, w.traffic.pollsOf(w.live.Publisher, infer.BareName(c.Definition.Name))...)
+			f.hasConsumerPolled = f.hasConsumerPolled || w.traffic.hasPolled(faults.Consumer, infer.BareName(c.Definition.Name))
 		}
 	}
 	f.hasConsumerRelayed = len(seen.ConsumerMessages) > 0 && isPolledOutbox(faults.Consumer)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -16,10 +17,11 @@ import (
 
 // findSweepers adds each process that looks for work in a table of the orders.
 func (in *Init) findSweepers(ctx context.Context, start starter, found *Findings) (*Findings, error) {
-	hasSubscribed := func(d hints.Deployed) bool {
-		return !slices.Contains([]string{"", noSubscription}, in.whyLeftOutByName[d.Name])
+	isRuledOut := func(d hints.Deployed) bool { // by its start as a consumer
+		isIdle := slices.Contains(in.idleConsumers, string(faults.ConsumerNamed(d.Name)))
+		return isIdle || !slices.Contains([]string{"", noSubscription}, in.whyLeftOutByName[d.Name])
 	}
-	for _, d := range in.startableProcesses(hasSubscribed) {
+	for _, d := range in.startableProcesses(isRuledOut) {
 		next := in.fork()
 		if !next.useAsSweeper(d, found) || ctx.Err() != nil {
 			break

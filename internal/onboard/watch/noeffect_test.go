@@ -1,0 +1,31 @@
+package watch
+
+import (
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+)
+
+func TestWhenAConsumerWithoutAQuickEffectStartsAgain(t *testing.T) {
+	failure, effects := &diagnosis.Failure{Step: diagnosis.Applied}, infer.Keys{EffectsByProgram: map[string]infer.Effects{"consumers.worker": mailForEachOrder()}}
+	for name, c := range map[string]struct {
+		mode  string
+		found Findings
+		want  bool
+	}{
+		"no effect":             {"a", Findings{hasSkippedForEffect: true, isComplete: true, Failure: failure}, false},
+		"an empty variable":     {"''", Findings{isComplete: true, Failure: failure}, true},
+		"a crash after skips":   {"a", Findings{hasSkippedForEffect: true, Failure: failure}, true},
+		"an effect after skips": {"a", Findings{hasSkippedForEffect: true, isComplete: true, Keys: effects}, true},
+		"an effect":             {"a", Findings{isComplete: true, Keys: effects}, false},
+	} {
+		in := preparedInit(t, true, map[string]string{
+			".env.example": exampleSettings, "compose.yaml": "services: {worker: {build: ., command: work, environment: {MODE: " + c.mode + "}}}",
+		})
+		in.useAsConsumer(in.Folder.Deployed[0])
+		if why := adapted(t, in, &c.found); (why != "") != c.want {
+			t.Errorf("%s: the reason for another start is %q", name, why)
+		}
+	}
+}
