@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // This file finds the events and the orders that a consumer's rows name.
@@ -82,7 +83,7 @@ func lastDelivered(events []*event) *event {
 // index holds the events that were delivered so far.
 type index struct {
 	orderTable        string
-	orderColumn       *regexp.Regexp
+	orderColumn       *lazyregexp.Regexp
 	events            []*event
 	eventByID         map[string]*event
 	eventsByOrderName map[string][]*event
@@ -92,7 +93,7 @@ type index struct {
 func newIndex(orderTable string) *index {
 	singular := cmp.Or(strings.TrimRight(strings.ToValidUTF8(orderTable, ""), "ies"), "order")
 	return &index{
-		orderTable: orderTable, orderColumn: regexp.MustCompile(`(?i)(order|aggregate|entity|` + regexp.QuoteMeta(singular) + `[eyi]*s*)_?(id|no|number|ref)$`),
+		orderTable: orderTable, orderColumn: lazyregexp.New(`(?i)(order|aggregate|entity|` + regexp.QuoteMeta(singular) + `[eyi]*s*)_?(id|no|number|ref)$`),
 		eventByID: map[string]*event{}, eventsByOrderName: map[string][]*event{}, rowByIdentity: map[string]outboxrow.Row{},
 	}
 }
@@ -127,7 +128,7 @@ func (x *index) servesOldOrder(tx transaction, isOld func(string) bool) bool {
 
 func (x *index) isOrderColumn(t *outboxrow.Table, name string) bool {
 	isOwnKey := strings.EqualFold(t.BareName, x.orderTable) && slices.Contains(t.Key, name)
-	return isOwnKey || x.orderColumn.MatchString(name)
+	return isOwnKey || x.orderColumn.MatchName(name)
 }
 
 func (x *index) deliver(d Delivery, turn int) *event {
@@ -170,11 +171,11 @@ func (w write) lastVersion() outboxrow.Row {
 	return w.Row
 }
 
-var eventColumnPattern = regexp.MustCompile(`(?i)(event|message|msg|outbox)_?(id)?$`)
+var eventColumnPattern = lazyregexp.New(`(?i)(event|message|msg|outbox)_?(id)?$`)
 
 func (x *index) eventsNamedIn(row outboxrow.Row) (events []*event) {
 	for _, c := range row {
-		for _, name := range namesIn(c, eventColumnPattern.MatchString(c.Name)) {
+		for _, name := range namesIn(c, eventColumnPattern.MatchName(c.Name)) {
 			if e := x.eventByID[name]; e != nil {
 				events = union(events, e)
 			}

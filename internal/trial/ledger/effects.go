@@ -229,7 +229,7 @@ func (r *Reader) outcomesOf(ctx context.Context, c *ConsumerFootprint) ([]footpr
 	return c.outcomes, err
 }
 
-// readCommitsIfDue reads the log if the program may have committed something. PostgreSQL decodes its whole log for each reading,
+// readCommitsIfDue reads the log if the program may have committed something. Each reading counts all effects again,
 // and a relay may commit thousands of attempts during an outage.
 func (r *Reader) readCommitsIfDue(ctx context.Context, c *ConsumerFootprint, deliveryCount, activity int) (isRead bool, _ error) {
 	if err := r.Commits.Err(); err != nil {

@@ -48,7 +48,10 @@ func (r *Reader) IgnoreEarlierRows(ctx context.Context, isAfterSetup bool) {
 		s.eventIDs[e.EventID] = true
 		s.effectCounts[properties.Effect{EventID: e.EventID, Consumer: e.Consumer}] += e.Count
 	}
-	r.setup, r.Recorder.IsFromSetup, r.Recorder.IsOldRetry = s, r.isFromSetup, r.isOldRetry
+	r.setup, r.Recorder.IsFromSetup = s, r.isFromSetup
+	if len(r.Footprints) > 0 { // the question makes the recorder decode each message again
+		r.Recorder.IsOldRetry = r.isOldRetry
+	}
 	for _, d := range r.further {
 		d.setup.eventIDs, r.Recorder.At(d.destination).IsFromSetup = map[string]bool{}, d.isFromSetup
 	}
@@ -146,7 +149,7 @@ func (r *Reader) isOfOldOrders(m manifest.Message) bool {
 }
 
 func (r *Reader) isOldRetry(m manifest.Message) bool {
-	if len(r.Footprints) == 0 || !r.isOfOldOrders(m) {
+	if !r.isOfOldOrders(m) {
 		return false
 	}
 	exact, _ := r.identify(m)
