@@ -3,10 +3,10 @@
 package lazyregexp
 
 import (
+	"os"
 	"regexp"
 	"strings"
 	"sync"
-	"testing"
 )
 
 // Regexp has those methods of [regexp.Regexp] that the project uses. It is safe for concurrent use.
@@ -17,10 +17,10 @@ type Regexp struct {
 	matchByName map[string]bool
 }
 
-// New is for a variable of a package. In a test it compiles at once, so that no invalid pattern goes unnoticed.
+// New is like [regexp.MustCompile]. Only in a test does it compile at once, so that no invalid pattern goes unnoticed.
 func New(pattern string) *Regexp {
 	r := &Regexp{compiled: sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })}
-	if testing.Testing() {
+	if len(os.Args) > 0 && strings.HasSuffix(os.Args[0], ".test") {
 		r.compiled()
 	}
 	return r
