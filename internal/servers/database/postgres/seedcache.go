@@ -12,14 +12,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/klauspost/compress/zstd"
-
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
-
-// seedCompression is Zstandard, because every run waits for the seed to be unpacked, and Deflate is several times slower.
-const seedCompression = zstd.ZipMethodWinZip
 
 // create fills the seed's folder, from the cache if that has an intact copy.
 func (s *Seed) create(ctx context.Context, c *cluster) error {
@@ -50,7 +45,7 @@ func (s *Seed) archivePath(b binaries) string {
 	if err != nil || s.CacheDir == "" {
 		return ""
 	}
-	key := sha256.Sum256(fmt.Append(nil, b.dir, info.Size(), info.ModTime().UnixNano(), initdbFlags(), seedCompression))
+	key := sha256.Sum256(fmt.Append(nil, b.dir, info.Size(), info.ModTime().UnixNano(), initdbFlags()))
 	return filepath.Join(s.CacheDir, fmt.Sprintf("%s-%x.zip", b.version, key[:6]))
 }
 
@@ -61,30 +56,7 @@ func pack(dir, archive string) error {
 	}
 	return atomicfile.WriteFile(archive, func(file io.Writer) error {
 		w := zip.NewWriter(file)
-		w.RegisterCompressor(seedCompression, zstd.ZipCompressor(zstd.WithWindowSize(1<<18)))
-		return errors.Join(addFiles(w, os.DirFS(dir)), w.Close())
-	})
-}
-
-// addFiles is [zip.Writer.AddFS] with [seedCompression].
-func addFiles(w *zip.Writer, files fs.FS) error {
-	return fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || name == "." {
-			return err
-		}
-		if entry.IsDir() {
-			_, err := w.Create(name + "/")
-			return err
-		}
-		content, err := fs.ReadFile(files, name)
-		if err != nil {
-			return err
-		}
-		packed, err := w.CreateHeader(&zip.FileHeader{Name: name, Method: seedCompression})
-		if err == nil {
-			_, err = packed.Write(content)
-		}
-		return err
+		return errors.Join(w.AddFS(os.DirFS(dir)), w.Close())
 	})
 }
 
@@ -93,7 +65,6 @@ func (c *cluster) unpack(archive, dir string) error {
 	if err != nil {
 		return err
 	}
-	r.RegisterDecompressor(seedCompression, zstd.ZipDecompressor())
 	if err := errors.Join(os.CopyFS(dir, r), r.Close()); err != nil {
 		return err
 	}
