@@ -144,6 +144,7 @@ func (t *trial) runWithTargetProcesses(ctx context.Context, logs string, play fu
 		t.workload.Wait()
 		t.scheduler.Wait()
 		t.cluster.StopFollowing()
+		t.skipper.Close()
 	}()
 	if err := t.launcher.AddInstancesToGroup(t.instances, t.scenario, t.db, t.stream, logs); err != nil {
 		return err

@@ -181,9 +181,9 @@ func (c *Clock) RealTimer() string {
 	return ""
 }
 
-// WaitsInRealTime reports whether a thread of the processes has a timeout that a skip would not shorten. The library leaves no
+// WaitsInRealTime reports whether a thread of a sleeping family has a timeout that a skip would not shorten. The library leaves no
 // wait longer than a slice, so such a call has bypassed it, as those of PHP's extensions do.
-func WaitsInRealTime(pids []int) bool {
+func WaitsInRealTime(family *proc.FamilyWatch) bool {
 	const rounding, asGoodAsNever = time.Millisecond, 24 * time.Hour
-	return proc.AnyTimeoutBetween(pids, longestSlice+rounding, asGoodAsNever)
+	return family.AnyTimeoutBetween(longestSlice+rounding, asGoodAsNever)
 }

@@ -109,12 +109,13 @@ func TestAWaitThatBypassesTheLibraryIsSeen(t *testing.T) {
 				t.Fatal(err)
 			}
 			pids, got := []int{cmd.Process.Pid}, false
+			var watch proc.FamilyWatch
 			for looks := 0; looks < 20 && !got; time.Sleep(time.Millisecond) {
-				if _, isAsleep := proc.SleepingFamilies(pids); isAsleep {
-					looks, got = looks+1, WaitsInRealTime(pids)
+				if _, isAsleep := watch.Sleeping(pids); isAsleep {
+					looks, got = looks+1, WaitsInRealTime(&watch)
 				}
 			}
-			if got != want {
+			if watch.Close(); got != want {
 				t.Errorf("%s waits in real time: %v, want %v", name, got, want)
 			}
 			_ = cmd.Process.Kill()

@@ -84,12 +84,23 @@ func whyNotOnClock(c *clock.Clock, pid int) string {
 	}
 }
 
+// waitsInRealTime also waits until the process sleeps.
+func waitsInRealTime(pid int) bool {
+	var watch proc.FamilyWatch
+	defer watch.Close()
+	for ; ; time.Sleep(time.Millisecond) {
+		if _, isAsleep := watch.Sleeping([]int{pid}); isAsleep {
+			return clock.WaitsInRealTime(&watch)
+		}
+	}
+}
+
 func wantToFollow(t *testing.T, program string) {
 	t.Helper()
 	c := usedClock(t)
 	pid, output := start(t, program, c.Env(nil))
 	wantTime(t, output, time.Now())
-	if why := whyNotOnClock(c, pid); why != "" || clock.WaitsInRealTime([]int{pid}) {
+	if why := whyNotOnClock(c, pid); why != "" || waitsInRealTime(pid) {
 		t.Fatalf("the harness would not skip: %q", why)
 	}
 	c.Advance(time.Hour)
@@ -120,7 +131,7 @@ func TestAProgramThatWouldNotFollowIsNamed(t *testing.T) {
 func TestWithoutTheVariableAProgramIsAPlainOne(t *testing.T) {
 	pid, output := start(t, build(t, "go build -o $OUT"), []string{})
 	wantTime(t, output, time.Now())
-	for begin := time.Now(); !clock.WaitsInRealTime([]int{pid}); time.Sleep(time.Millisecond) {
+	for begin := time.Now(); !waitsInRealTime(pid); time.Sleep(time.Millisecond) {
 		if time.Since(begin) > time.Minute {
 			t.Fatal("it waits in slices")
 		}

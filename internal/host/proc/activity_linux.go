@@ -1,134 +1,142 @@
 package proc
 
-import (
-	"bytes"
-	"slices"
-	"strconv"
-	"time"
-)
+import "slices"
 
 // SleepingFamilies returns the given processes and their descendants, if none of their threads is at work.
 func SleepingFamilies(pids []int) (family []int, isAsleep bool) {
-	return new(FamilyWatch).Sleeping(pids)
+	var w FamilyWatch
+	defer w.Close()
+	return w.Sleeping(pids)
 }
 
-// FamilyWatch is for a caller that asks about the same processes again and again. It searches for their threads and children
-// only if the machine has made a process or a thread since the last search. It is not safe for concurrent use.
+// FamilyWatch is for a caller that asks about the same processes again and again. It searches for their children only if the
+// machine has made a process or a thread since the last search. The caller must close it. It is not safe for concurrent use.
 type FamilyWatch struct {
-	reader       procReader
+	files        openFiles
+	machineStat  procFile
 	pids, family []int
-	threads      []string
-	// forks is the [forkCount] before the last search, or 0 if that search did not reach its end.
+	threadsByPID map[int][]*thread
+	// forks is the [forkCount] before the last search, or 0 if the family may have changed without a fork.
 	forks int
-	// lastAwake is the thread that was last seen at work. It is the likeliest to be at work still.
-	lastAwake string
+	// lastAwake is the thread that was last seen at work, or nil. It is the likeliest to be at work still.
+	lastAwake *thread
+}
+
+// Close closes the files that the watch has kept open.
+func (w *FamilyWatch) Close() {
+	w.keepOnly(nil)
+	w.files.close(&w.machineStat)
 }
 
 // Sleeping is like [SleepingFamilies].
 func (w *FamilyWatch) Sleeping(pids []int) (family []int, isAsleep bool) {
-	if !slices.Equal(pids, w.pids) || w.lastAwake != "" && !w.exists(w.lastAwake) {
-		w.forks, w.lastAwake = 0, ""
+	if w.threadsByPID == nil {
+		w.threadsByPID, w.machineStat = map[int][]*thread{}, procFile{path: machineStatPath}
 	}
-	if w.lastAwake != "" && w.isAwake(w.lastAwake) {
+	if !slices.Equal(pids, w.pids) {
+		w.pids, w.forks, w.lastAwake = slices.Clone(pids), 0, nil
+	}
+	if t := w.lastAwake; t != nil && !t.isAsleepOrDozing() && t.state.exists {
 		return nil, false
 	}
-	forks := w.reader.forkCount()
+	forks := w.forkCount()
 	if forks > 0 && forks == w.forks {
-		if slices.ContainsFunc(w.threads, w.isAwake) {
+		if slices.ContainsFunc(w.family, w.isAtWork) {
 			return nil, false
 		}
-		if forks = w.reader.forkCount(); forks == w.forks {
+		if forks = w.forkCount(); forks == w.forks {
 			return slices.Clip(w.family), true
 		}
 	}
-	w.pids, w.threads, w.forks, w.lastAwake = slices.Clone(pids), w.threads[:0], 0, ""
-	if w.family, isAsleep = w.search(pids); isAsleep {
+	w.forks = 0
+	if w.family, isAsleep = w.search(); isAsleep {
+		w.keepOnly(w.family)
 		w.forks = forks
 	}
 	return slices.Clip(w.family), isAsleep
 }
 
-func (w *FamilyWatch) exists(thread string) bool {
-	_, exists := w.reader.isAsleep(thread)
-	return exists
-}
-
-func (w *FamilyWatch) isAwake(thread string) bool {
-	if w.reader.isAsleepOrDozing(thread) {
-		return false
+// HasForkedWorker reports whether a process still runs the program of the parent that has forked it. [FamilyWatch.Sleeping] must
+// just have found the family asleep.
+func (w *FamilyWatch) HasForkedWorker() bool {
+	for _, threads := range w.threadsByPID {
+		if threads[0].state.isForkedWithoutExec {
+			return true
+		}
 	}
-	w.lastAwake = thread
-	return true
+	return false
 }
 
-func (w *FamilyWatch) search(pids []int) (family []int, isAsleep bool) {
-	r := &w.reader
-	family = append(family, pids...)
-	hasChildLists := true
+func (w *FamilyWatch) forkCount() int {
+	text, _ := w.files.read(&w.machineStat)
+	return parseForkCount(text)
+}
+
+func (w *FamilyWatch) search() (family []int, isAsleep bool) {
+	family = slices.Clone(w.pids)
 	for i := 0; i < len(family); i++ {
-		tasks := "/proc/" + strconv.Itoa(family[i]) + "/task/"
-		for _, thread := range listPIDs(tasks, 0) {
-			dir := tasks + strconv.Itoa(thread)
-			if w.threads = append(w.threads, dir); w.isAwake(dir) {
-				return nil, false
-			}
-			if !hasChildLists {
-				continue
-			}
-			children, err := r.read(dir + "/children")
-			for field := range bytes.FieldsSeq(children) {
-				child, _ := strconv.Atoi(string(field))
-				family = append(family, child)
-			}
-			if err != nil { // some kernels lack the file, and a search through all processes takes much longer
-				hasChildLists = false
-				for _, member := range descendants(pids...) {
-					family = append(family, member.pid)
-				}
+		if w.isAtWork(family[i]) {
+			return nil, false
+		}
+		for _, t := range w.threadsByPID[family[i]] {
+			var err error
+			if family, err = t.appendChildren(family); err != nil {
+				return w.searchAllProcesses()
 			}
 		}
 	}
 	return family, true
 }
 
-// isAsleepOrDozing reports whether a thread sleeps, or has only woken to look at the time. On a busy machine some such thread
-// nearly always waits for a processor, so it gets a moment to show that it has nothing to do.
-func (r *procReader) isAsleepOrDozing(thread string) bool {
-	const interval, patience, longestLook = 200 * time.Microsecond, 20 * time.Millisecond, 60 * time.Microsecond
-	if isAsleep, exists := r.isAsleep(thread); isAsleep || !exists { // a thread that has just ended may have woken another
-		return isAsleep
+// searchAllProcesses takes much longer than following the lists of children, which some kernels lack.
+func (w *FamilyWatch) searchAllProcesses() (family []int, isAsleep bool) {
+	if family = Families(w.pids); slices.ContainsFunc(family, w.isAtWork) {
+		return nil, false
 	}
-	ran := func() time.Duration {
-		line, _ := r.read(thread + "/schedstat")
-		total, _ := parseSchedstat(line)
-		return total
-	}
-	before := ran()
-	for begin := time.Now(); before > 0 && time.Since(begin) < patience; {
-		time.Sleep(interval)
-		if isAsleep, exists := r.isAsleep(thread); isAsleep || !exists || ran()-before > longestLook {
-			return isAsleep && ran()-before <= longestLook
+	return family, true
+}
+
+// isAtWork lists the threads of a process again only if one of them has ended, or if their number has changed.
+func (w *FamilyWatch) isAtWork(pid int) bool {
+	if known := w.threadsByPID[pid]; known != nil {
+		if slices.ContainsFunc(known, w.isAwake) {
+			if !w.lastAwake.state.exists {
+				w.forget(pid)
+			}
+			return true
 		}
+		if known[len(known)-1].state.threadsOfProcess == len(known) {
+			return false
+		}
+		w.forget(pid)
 	}
-	return false
+	threads := threadsOf(pid, &w.files)
+	if threads != nil {
+		w.threadsByPID[pid] = threads
+	}
+	return slices.ContainsFunc(threads, w.isAwake)
 }
 
-// isAsleep reports whether a thread neither can run nor waits for a disk.
-func (r *procReader) isAsleep(thread string) (isAsleep, exists bool) {
-	line, err := r.read(thread + "/stat")
-	state := bytes.TrimSpace(line[bytes.LastIndexByte(line, ')')+1:])
-	return err == nil && len(state) > 0 && state[0] != 'R' && state[0] != 'D', err == nil
-}
-
-// IsForkedWorker reports whether a process still runs the program of the parent that has forked it.
-func IsForkedWorker(pid int) bool {
-	const flagsField, forkedWithoutExec = 6, 0x40 // counted from the state; the kernel's PF_FORKNOEXEC
-	var r procReader
-	line, _ := r.read("/proc/" + strconv.Itoa(pid) + "/stat") // a process that has ended has no fields
-	fields := bytes.Fields(line[bytes.LastIndexByte(line, ')')+1:])
-	if len(fields) <= flagsField {
+func (w *FamilyWatch) isAwake(t *thread) bool {
+	if t.isAsleepOrDozing() {
 		return false
 	}
-	flags, _ := strconv.ParseUint(string(fields[flagsField]), 10, 64)
-	return flags&forkedWithoutExec != 0
+	w.lastAwake = t
+	return true
+}
+
+func (w *FamilyWatch) keepOnly(pids []int) {
+	for pid := range w.threadsByPID {
+		if !slices.Contains(pids, pid) {
+			w.forget(pid)
+		}
+	}
+}
+
+func (w *FamilyWatch) forget(pid int) {
+	for _, t := range w.threadsByPID[pid] {
+		t.close()
+	}
+	delete(w.threadsByPID, pid)
+	w.forks, w.lastAwake = 0, nil
 }

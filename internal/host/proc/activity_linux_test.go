@@ -37,6 +37,7 @@ func TestAWatchNoticesChildrenThatComeAndGo(t *testing.T) {
 		t.Fatal(err)
 	}
 	var watch FamilyWatch
+	defer watch.Close()
 	for _, want := range []int{1, 2, 1} {
 		family, isAsleep := watch.Sleeping([]int{cmd.Process.Pid})
 		for ; !isAsleep; family, isAsleep = watch.Sleeping([]int{cmd.Process.Pid}) {
@@ -49,4 +50,38 @@ func TestAWatchNoticesChildrenThatComeAndGo(t *testing.T) {
 		_, _ = output.Read(make([]byte, 1)) // the shell has taken its next step
 	}
 	_ = cmd.Wait()
+}
+
+func TestAWatchNoticesANewThreadAndClosesItsFiles(t *testing.T) {
+	const script = "import threading\nprint(flush=True)\ninput()\nthreading.Thread(target=exec, args=['print(flush=True)\\n' + input()]).start()\ninput()"
+	for _, maxOpen := range []int{1, 100} {
+		for work, want := range map[string]bool{"import time; time.sleep(600)": true, "while True: pass": false} {
+			cmd := exec.CommandContext(t.Context(), "python3", "-c", script)
+			input, _ := cmd.StdinPipe()
+			output, _ := cmd.StdoutPipe()
+			if err := cmd.Start(); err != nil {
+				t.Fatal(err)
+			}
+			watch := FamilyWatch{files: openFiles{maxCount: maxOpen}}
+			_, _ = output.Read(make([]byte, 1))
+			awaitThreads(&watch, cmd.Process.Pid, 1, true)
+			_, _ = input.Write([]byte("\n" + work + "\n"))
+			_, _ = output.Read(make([]byte, 1))
+			awaitThreads(&watch, cmd.Process.Pid, 2, want)
+			open := watch.files.count
+			if watch.Close(); open > maxOpen || watch.files.count != 0 {
+				t.Errorf("%d of at most %d files were open, and %d still are", open, maxOpen, watch.files.count)
+			}
+			_ = cmd.Process.Kill()
+			_ = cmd.Wait()
+		}
+	}
+}
+
+func awaitThreads(w *FamilyWatch, pid, count int, areAsleep bool) {
+	for ; ; time.Sleep(time.Millisecond) {
+		if _, isAsleep := w.Sleeping([]int{pid}); isAsleep == areAsleep && len(w.threadsByPID[pid]) == count {
+			return
+		}
+	}
 }

@@ -71,8 +71,7 @@ func (r *procReader) read(name string) ([]byte, error) {
 	if r.buf == nil {
 		r.buf = make([]byte, 16<<10)
 	}
-	// Raw system calls are cheaper here: os.Open would try to register each file with the poller.
-	fd, err := retryOnEINTR(func() (int, error) { return syscall.Open(name, syscall.O_RDONLY|syscall.O_CLOEXEC, 0) })
+	fd, err := openForReading(name)
 	if err != nil {
 		return nil, err
 	}

@@ -78,7 +78,10 @@ type FamilyWatch struct{}
 func (*FamilyWatch) Sleeping(pids []int) (family []int, isAsleep bool) { return SleepingFamilies(pids) }
 
 // AnyTimeoutBetween knows of no wait, because this system has no /proc.
-func AnyTimeoutBetween([]int, time.Duration, time.Duration) bool { return false }
+func (*FamilyWatch) AnyTimeoutBetween(time.Duration, time.Duration) bool { return false }
 
-// IsForkedWorker is always false here. Only the clock asks, and it needs Linux.
-func IsForkedWorker(int) bool { return false }
+// Close does nothing.
+func (*FamilyWatch) Close() {}
+
+// HasForkedWorker is always false here. Only the clock asks, and it needs Linux.
+func (*FamilyWatch) HasForkedWorker() bool { return false }

@@ -10,10 +10,14 @@ import (
 const minForksBeforePIDWrap = 10_000
 
 // forkCount returns how many processes and threads the machine has created since boot, or 0 if that is unknown.
-func forkCount() int { return new(procReader).forkCount() }
+func forkCount() int {
+	text, _ := new(procReader).read(machineStatPath)
+	return parseForkCount(text)
+}
 
-func (r *procReader) forkCount() int {
-	text, _ := r.read("/proc/stat")
+const machineStatPath = "/proc/stat"
+
+func parseForkCount(text []byte) int {
 	_, text, _ = bytes.Cut(text, []byte("\nprocesses "))
 	text, _, _ = bytes.Cut(text, []byte("\n"))
 	n, _ := strconv.Atoi(string(text))

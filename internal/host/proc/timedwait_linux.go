@@ -3,7 +3,6 @@ package proc
 import (
 	"bytes"
 	"encoding/binary"
-	"os"
 	"runtime"
 	"strconv"
 	"time"
@@ -34,14 +33,12 @@ func timeoutArgumentOf(call uint64) (_ timeoutArgument, isKnown bool) {
 	return timeoutArgument{}, false
 }
 
-// AnyTimeoutBetween reports whether a thread of the processes waits in the kernel with a timeout in the given range. It knows
-// nothing of a process that this user may not trace.
-func AnyTimeoutBetween(pids []int, shortest, longest time.Duration) bool {
-	var r procReader
-	for _, pid := range pids {
-		tasks := "/proc/" + strconv.Itoa(pid) + "/task/"
-		for _, thread := range listPIDs(tasks, 0) {
-			if d := r.timeoutOfThread(tasks + strconv.Itoa(thread)); d > shortest && d < longest {
+// AnyTimeoutBetween reports whether a thread waits in the kernel with a timeout in the given range. [FamilyWatch.Sleeping] must just
+// have found the family asleep. The watch knows nothing of a process that this user may not trace.
+func (w *FamilyWatch) AnyTimeoutBetween(shortest, longest time.Duration) bool {
+	for _, threads := range w.threadsByPID {
+		for _, t := range threads {
+			if d := t.timeout(); d > shortest && d < longest {
 				return true
 			}
 		}
@@ -49,10 +46,10 @@ func AnyTimeoutBetween(pids []int, shortest, longest time.Duration) bool {
 	return false
 }
 
-// timeoutOfThread returns the timeout of the system call in which a thread waits. The result is not positive if there is none.
-func (r *procReader) timeoutOfThread(thread string) time.Duration {
+// timeout returns the timeout of the system call in which a thread waits. The result is not positive if there is none.
+func (t *thread) timeout() time.Duration {
 	const numberAndArguments = 7
-	line, _ := r.read(thread + "/syscall")
+	line, _ := t.files.read(&t.syscall)
 	fields := bytes.Fields(line)
 	if len(fields) < numberAndArguments {
 		return 0
@@ -69,23 +66,23 @@ func (r *procReader) timeoutOfThread(thread string) time.Duration {
 	case !argument.isPointer:
 		return time.Duration(int32(value)) * time.Millisecond
 	}
-	timeout := readTimespec(thread, value)
+	timeout := readTimespec(t.dir, value)
 	// A thread that has gone on meanwhile may have put something else at that address.
 	before := string(line)
-	if again, _ := r.read(thread + "/syscall"); string(again) != before {
+	if again, _ := t.files.read(&t.syscall); string(again) != before {
 		return 0
 	}
 	return timeout
 }
 
 func readTimespec(thread string, address uint64) time.Duration {
-	memory, err := os.Open(thread + "/mem")
+	memory, err := openForReading(thread + "/mem") // it cannot stay open, because an exec replaces the memory
 	if err != nil {
 		return 0
 	}
-	defer memory.Close()
+	defer func() { _ = unix.Close(memory) }()
 	var b [16]byte
-	if _, err := memory.ReadAt(b[:], int64(address)); err != nil {
+	if n, _ := unix.Pread(memory, b[:], int64(address)); n != len(b) {
 		return 0
 	}
 	const maxSeconds = 1 << 32 // more would overflow

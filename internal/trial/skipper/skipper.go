@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"regexp"
-	"slices"
 	"sync"
 	"time"
 
@@ -63,6 +62,18 @@ type Skipper struct {
 
 // New returns the skipper of a trial whose processes start on the stack's clock.
 func New(c Config) *Skipper { return &Skipper{Config: c, inspector: c.Stack.Clock.NewInspector()} }
+
+// Close releases the files through which the skipper has watched the processes.
+func (s *Skipper) Close() {
+	if s == nil {
+		return
+	}
+	s.turn.Lock()
+	defer s.turn.Unlock()
+	s.target.Close()
+	s.database.Close()
+	s.broker.Close()
+}
 
 func (s *Skipper) isOnClock(id faults.Instance) bool {
 	in := s.Instances.Get(id)
@@ -184,9 +195,9 @@ func (s *Skipper) areServersAsleep(room wire.SkipRoom) bool {
 func (s *Skipper) isTargetAsleep() bool {
 	family, isAsleep := s.target.Sleeping(s.Instances.LocalPIDs())
 	if isAsleep {
-		s.hasForkedWorker = slices.ContainsFunc(family, proc.IsForkedWorker)
+		s.hasForkedWorker = s.target.HasForkedWorker()
 	}
-	return s.checkProcesses(family) && isAsleep && !clock.WaitsInRealTime(family)
+	return s.checkProcesses(family) && isAsleep && !clock.WaitsInRealTime(&s.target)
 }
 
 // maxStepOfWorker keeps a master, such as that of gunicorn or puma, from missing the heartbeats of its workers. It would replace
