@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
@@ -19,15 +20,18 @@ import (
 )
 
 // runChain injects the faults of several cells into one running target, one after another. A cell whose fault did not fire gets a
-// separate trial. If the chain does not pass, the responsible cell gets one too. The cells in the part of the chain that has passed
-// count as tested, and the others go back to the queue.
+// separate trial. So does the cell that makes the chain fail, unless its bug is proven already. The cells in those parts of the chain
+// that have passed count as tested, and the others go back to the queue.
 func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) error {
 	chain, err := s.executeChain(ctx, w, item)
 	unvisited := s.queue.takeUntestedCells(item)
 	if err != nil {
+		if ctx.Err() != nil && !s.run.HasStoppedAtViolation() {
+			s.countInterruptedCells(chain, item.cells)
+		}
 		return fmt.Errorf("%s: %w", chainName(item.cells[0]), err)
 	}
-	if chain.hasOnlyLeaderFailed() { // another trial would show no more
+	if s.pauseIfRunWillEnd(item, chain.Trial); chain.hasOnlyLeaderFailed() { // another trial would show no more
 		s.queue.countChainFailure(item.cells[0])
 		s.queue.insert(0, unvisited...)
 		return s.finishCell(ctx, w, item.cells[0], chain.Trial)
@@ -38,36 +42,89 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 	if !chain.IsShortened {
 		w.newTriager().AnnounceEarly(chain.Trial)
 	}
+	// A chain that a warning has ended early has the verdict pass, but it has not checked that every role still works.
+	chain.hasPassed = chain.Judgement.Verdict == properties.Pass && chain.AllFaultsFired() && len(unvisited) == 0
 	blamed := s.settleCellsOfChain(chain, item.cells, unvisited)
 	s.run.keepLogsIfViolated(&chain.Trial)
-	if blamed != noCell && s.needsTrial(item.cells[blamed]) {
-		err = s.runCell(ctx, w, item.cells[blamed])
+	for n, i := range blamed {
+		switch c := item.cells[i]; {
+		case err != nil, s.settleIfProven(ctx, w, chain, i, c), !s.needsTrial(c):
+		case n == 0:
+			err = s.runBlamedCell(ctx, w, chain, c)
+		default:
+			s.queue.insert(0, plan.WithoutChains(c)...)
+		}
 	}
 	return cmp.Or(err, w.triageChain(ctx, chain.Trial, chainName(item.cells[0])), s.run.errIfStopped())
 }
 
-// settleCellsOfChain gives each cell its status, or puts it back into the queue. The exception is the cell that is to blame for the
-// chain's result. Its index is returned, or [noCell].
-func (s *scheduler) settleCellsOfChain(chain chainResult, cells, unvisited []plan.Cell) (blamed int) {
-	// A chain that a warning has ended early has the verdict pass, but it has not checked that every role still works.
-	passed := chain.Judgement.Verdict == properties.Pass && chain.AllFaultsFired() && len(unvisited) == 0
-	blamed, passedCount := chain.blamedCell(), len(cells)
-	if !passed {
-		s.run.Options.Log.Debug("chain did not pass", "segments", chain.DrainedSegmentCount, "why", chain.WhyNotFired(), "reasons", chain.UnknownReasons())
-		passedCount = chain.countPassedCells(s.run.judgeHistory)
+// countInterruptedCells gives the report those cells that the progress has counted. An interrupted run cannot pass.
+func (s *scheduler) countInterruptedCells(chain chainResult, cells []plan.Cell) {
+	for _, i := range chain.cellsWithAllFaults {
+		if s.progress.isDone(cells[i]) {
+			s.setCellStatus(cells[i], report.Exercised, "the run ended before its chain was judged")
+		}
 	}
-	if !passed && len(chain.wasCellExecuted) == 0 {
+}
+
+// settleIfProven gives a cell its status without another trial, if its violations in the chain have a cause that is proven already.
+func (s *scheduler) settleIfProven(ctx context.Context, w Worker, chain chainResult, index int, c plan.Cell) bool {
+	own := chain.withViolationsOf(index)
+	// Only a trial of the cell's own can lead to second faults.
+	needsOwnTrial := c.GetsSecondFaults || triage.Violates(own.Judgement, properties.PositionNeverPassesDelivery)
+	if needsOwnTrial || !slices.Contains(chain.cellsWithAllFaults, index) || !w.newTriager().AddIfProven(ctx, own, c.Scenario) {
+		return false
+	}
+	status := report.Exercised
+	if own.Judgement.Verdict == properties.Fail {
+		status = report.Violated
+	}
+	s.setCellStatus(c, status, "")
+	s.withLock(func() { s.run.coverage.cellByName[c.String()].Warning = triage.HasWarning(own.Judgement) })
+	return true
+}
+
+// runBlamedCell executes a cell alone. That is also a replay of the chain's violations.
+func (s *scheduler) runBlamedCell(ctx context.Context, w Worker, chain chainResult, c plan.Cell) error {
+	if !chain.hasPassed {
+		s.queue.countChainFailure(c)
+	}
+	begin, purpose := time.Now(), gate.ForCell
+	if w.newTriager().ShowsNewCause(ctx, chain.Trial) {
+		purpose = gate.ForNewBug
+	}
+	t, err := w.executeFor(ctx, c.Scenario, purpose, trial.Options{})
+	if err != nil {
+		return fmt.Errorf("%s: %w", c, err)
+	}
+	t.Replays = triage.Replay{Properties: triage.ViolatedProperties(chain.Judgement), Took: time.Since(begin)}
+	return s.finishCell(ctx, w, c, t)
+}
+
+// settleCellsOfChain gives each cell its status, or puts it back into the queue. The exceptions are the cells that are to blame for the
+// chain's result, whose indexes it returns.
+func (s *scheduler) settleCellsOfChain(chain chainResult, cells, unvisited []plan.Cell) (blamed []int) {
+	if first := chain.blamedCell(s.run.judgeHistory); first != noCell {
+		blamed = append(blamed, first)
+	}
+	passed := chain.cellsWithAllFaults
+	if !chain.hasPassed {
+		s.run.Options.Log.Debug("chain did not pass", "segments", chain.DrainedSegmentCount, "why", chain.WhyNotFired(), "reasons", chain.UnknownReasons())
+		var failed []int
+		passed, failed = chain.sortCells(s.run.judgeHistory, s.run.Findings.HasSeen)
+		blamed = append(blamed, slices.DeleteFunc(failed, func(i int) bool { return slices.Contains(blamed, i) })...)
+	}
+	if !chain.hasPassed && len(chain.wasCellExecuted) == 0 {
 		// The chain ended at its first order, perhaps on a busy machine. One separate trial shows as much as one for
 		// each cell would.
-		blamed, unvisited = 0, unvisited[1:]
+		blamed, unvisited = []int{0}, unvisited[1:]
 	}
-	requeue := append(s.creditCells(chain, cells, passedCount, blamed), unvisited...)
+	requeue := append(s.creditCells(chain, cells, passed, blamed), unvisited...)
 	var suspects []plan.Cell
-	if blamed != noCell {
-		if suspects = cells[blamed : blamed+1]; !passed {
-			s.queue.countChainFailure(suspects[0])
-		}
-	} else if !passed {
+	for _, i := range blamed {
+		suspects = append(suspects, cells[i])
+	}
+	if len(blamed) == 0 && !chain.hasPassed {
 		requeue = plan.WithoutChains(requeue...)
 		suspects = requeue
 	}
@@ -78,21 +135,21 @@ func (s *scheduler) settleCellsOfChain(chain chainResult, cells, unvisited []pla
 			}
 		})
 	}
-	s.countCellsAsOpen(slices.Concat(requeue, suspects))
+	s.progress.countAsOpen(slices.Concat(requeue, suspects))
 	s.queue.insert(0, requeue...)
 	return blamed
 }
 
-// creditCells marks the first passedCount cells as exercised. It returns the executed cells that need another trial.
-func (s *scheduler) creditCells(chain chainResult, cells []plan.Cell, passedCount, blamed int) (requeue []plan.Cell) {
+// creditCells marks the passed cells as exercised. It returns the executed cells that need another trial.
+func (s *scheduler) creditCells(chain chainResult, cells []plan.Cell, passed, blamed []int) (requeue []plan.Cell) {
 	exercised := 0
 	for i, c := range cells {
 		switch {
-		case !chain.wasCellExecuted[i] || i == blamed:
+		case !chain.wasCellExecuted[i] || slices.Contains(blamed, i):
 		case !slices.Contains(chain.cellsWithAllFaults, i):
 			s.run.Options.Log.Debug("a fault did not fire in a chain", "cell", c.String())
 			requeue = append(requeue, plan.WithoutChains(c)...)
-		case i < passedCount:
+		case slices.Contains(passed, i):
 			exercised++
 			s.setCellStatus(c, report.Exercised, "")
 			if i == 0 && chain.hasLeader {
@@ -139,7 +196,7 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 		}
 		// A cell will keep its result once the segment after it has drained too, whatever the rest of the chain shows.
 		if n := len(begun); n >= 2 && begun[n-2] != noCell {
-			s.countCellAsDone(item.cells[begun[n-2]])
+			s.progress.countAsDone(item.cells[begun[n-2]])
 		}
 		if included[i] {
 			begun = append(begun, chain.CellIndexBySegment[segment])
@@ -153,7 +210,7 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 		s.queue.advanceToCell(item, 0)
 	}
 	cellIndexBySegment, complete := chain.CellsOfSegments(t.Scenario)
-	result := chainResult{t, cellIndexBySegment, complete, included, chain.HasLeader}
+	result := chainResult{Trial: t, cellIndexBySegment: cellIndexBySegment, cellsWithAllFaults: complete, wasCellExecuted: included, hasLeader: chain.HasLeader}
 	result.dropCellsWithAnotherFault(item.cells)
 	return result, err
 }

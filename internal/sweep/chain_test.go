@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -105,5 +106,18 @@ func TestAChainWithShortWaitsProvesNothingNew(t *testing.T) {
 		if p := r.Result().Properties[0]; !job.calls[0].options.IsRecheck || len(p.Violations)+len(p.More) != want {
 			t.Errorf("the loss recurs: %t; the trials %q found %+v", recurs, describeCalls(job.calls), p)
 		}
+	}
+}
+
+func TestAnInterruptedChainCountsWhatItHasTried(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	r, job := newFakeRun(t, func(call) answer { interrupt(); return answer{} })
+	job.endsChainAt = "d"
+	shown := 0
+	r.Options.Progress = func(p Progress) { shown = p.Done }
+	err := r.RunCells(ctx, phaseSweep, killCells(t, "a", "b", "c", "d", "e"))
+	if tried := r.Result().Points.Exercised; err == nil || tried != 2 || shown != 2 {
+		t.Errorf("the report counts %d cells, and the progress %d (%v)", tried, shown, err)
 	}
 }

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"slices"
+	"sort"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -21,18 +22,33 @@ type chainResult struct {
 	wasCellExecuted map[int]bool
 	// hasLeader is true if the chain began with the first cell's own scenario.
 	hasLeader bool
+	hasPassed bool
 }
 
 // noCell stands in place of a cell's index.
 const noCell = -1
 
 // blamedCell is [BlamedCell] for a chain that may have a leader. The result may be [noCell].
-func (c chainResult) blamedCell() int {
-	cells := c.cellIndexBySegment
+func (c chainResult) blamedCell(judge judge) int {
+	whole, cells := c, c.cellIndexBySegment
 	if c.hasLeader {
 		c.Scenario.Segments, c.DrainedSegmentCount, cells = c.Scenario.All(), c.DrainedSegmentCount+1, append([]int{0}, cells...)
 	}
 	if cell, found := BlamedCell(c.Trial, cells); found {
+		return cell
+	}
+	return whole.firstCellThatFails(judge)
+}
+
+// firstCellThatFails is for a chain whose violations a shortcut has put in doubt, so that its judgement names no order. The result may
+// be [noCell].
+func (c chainResult) firstCellThatFails(judge judge) int {
+	if c.Judgement.Verdict != properties.UnknownResult || c.InfraErr != nil {
+		return noCell
+	}
+	count := min(c.DrainedSegmentCount, len(c.Scenario.Segments))
+	first := sort.Search(count, func(i int) bool { return c.firstSegments(i+1, judge).Judgement.Verdict == properties.Fail })
+	if cell, found := lastCellUpToSegment(c.cellOfEachSegment(), first); found && first < count {
 		return cell
 	}
 	return noCell
@@ -46,24 +62,95 @@ func (c chainResult) hasOnlyLeaderFailed() bool {
 
 type judge func([]properties.Event) properties.Judgement
 
-// countPassedCells returns how many cells at the beginning of a chain have passed, although the whole chain has not. The
-// segment after a cell must pass too, because damage may show only at the next order.
-func (c chainResult) countPassedCells(judge judge) int {
-	count, segments := min(c.DrainedSegmentCount, len(c.Scenario.Segments)), c.Scenario.All()
+// cellOfEachSegment is cellIndexBySegment for [scenario.Scenario.All].
+func (c chainResult) cellOfEachSegment() []int {
+	if c.hasLeader {
+		return append([]int{0}, c.cellIndexBySegment...)
+	}
+	return append([]int{noCell}, c.cellIndexBySegment...)
+}
+
+// withViolationsOf returns the trial with only the violations for one cell's orders. If these leave the chain's failure
+// unexplained, the verdict is unknown.
+func (c chainResult) withViolationsOf(cell int) triage.Trial {
+	segments, cells, j := c.Scenario.All(), c.cellOfEachSegment(), &c.Judgement
+	if j.Results = slices.Clone(j.Results); !c.hasPassed {
+		j.Verdict = properties.UnknownResult
+	}
+	for i, p := range j.Results {
+		j.Results[i].Violations = slices.DeleteFunc(slices.Clone(p.Violations), func(v properties.Violation) bool {
+			own, found := lastCellUpToSegment(cells, triage.SegmentOf(segments, v.Order))
+			return !found || own != cell
+		})
+		isViolated := len(j.Results[i].Violations) > 0
+		if j.Results[i].Warning = p.Warning && isViolated; p.Claimed && isViolated {
+			j.Verdict = properties.Fail
+		}
+	}
+	return c.Trial
+}
+
+// sortCells returns the cells that have a verdict, although the whole chain has not passed. The segment after a cell must pass too,
+// because damage may show only at the next order.
+func (c chainResult) sortCells(judge judge, hasSeen func(property string) bool) (passed, failed []int) {
+	count, hasFailed := c.countJudgedSegments(judge, hasSeen)
+	if count < 2 || c.InfraErr != nil || !c.hasNoOtherFailure(c.firstSegments(count, judge).Judgement, hasFailed) {
+		return nil, nil
+	}
+	for i, cell := range c.cellOfEachSegment()[:count] {
+		switch {
+		case cell == noCell:
+		case hasFailed[i]:
+			failed = append(failed, cell)
+		case i+1 < count && !hasFailed[i+1]:
+			passed = append(passed, cell)
+		}
+	}
+	return passed, failed
+}
+
+// countJudgedSegments returns how many segments come before the first violation that puts the later ones in doubt. A second effect or
+// a ghost does not, if it was there when its own segment ended, and neither does a warning that the run knows.
+func (c chainResult) countJudgedSegments(judge judge, hasSeen func(property string) bool) (count int, hasFailed map[int]bool) {
+	segments := c.Scenario.All()
+	count, hasFailed = min(c.DrainedSegmentCount, len(segments)-1), map[int]bool{}
+	if c.Judgement.Verdict == properties.Fail && len(c.UnknownReasons()) == 0 {
+		count = min(c.DrainedSegmentCount, len(segments))
+	}
 	for _, p := range c.Judgement.Results {
-		if p.Claimed || p.Warning {
-			for _, v := range p.Violations { // a duplicate may come long after its segment
-				count = min(count, triage.SegmentOf(segments, v.Order))
+		if !p.Claimed && (!p.Warning || hasSeen(p.Property)) {
+			continue
+		}
+		for _, v := range p.Violations {
+			if at := triage.SegmentOf(segments, v.Order); at >= 0 && at < count && c.showsSurplusBy(at, p.Property, v, judge) {
+				hasFailed[at] = true
+			} else {
+				count = min(count, at)
 			}
 		}
 	}
-	if count < 2 || c.InfraErr != nil || c.firstSegments(count, judge).Judgement.Verdict != properties.Pass {
-		return 0
+	return count, hasFailed
+}
+
+// showsSurplusBy reports whether the violation is an effect or an event too many, and has happened by the end of a segment.
+func (c chainResult) showsSurplusBy(segment int, property string, v properties.Violation, judge judge) bool {
+	if v.Outcome != "" || property != properties.AppliedOnce && property != properties.NoGhostEvent {
+		return false
 	}
-	if cell, found := lastCellUpToSegment(c.cellIndexBySegment[:count-2], count); found || c.hasLeader {
-		return cell + 1
+	early, _ := triage.ViolationOf(c.firstSegments(segment+1, judge).Judgement, property, v.Order)
+	return early.Order == v.Order && early.Consumer == v.Consumer
+}
+
+// hasNoOtherFailure reports whether the judgement would be a pass without the violations in the given segments.
+func (c chainResult) hasNoOtherFailure(j properties.Judgement, hasFailed map[int]bool) bool {
+	if j.Verdict != properties.Fail {
+		return j.Verdict == properties.Pass
 	}
-	return 0
+	isOther := func(v properties.Violation) bool { return !hasFailed[triage.SegmentOf(c.Scenario.All(), v.Order)] }
+	return len(j.Why) == 0 && !slices.ContainsFunc(j.Results, func(p properties.Result) bool {
+		isOpen := p.Verdict == properties.UnknownResult || len(p.Why) > 0
+		return p.Claimed && (isOpen || slices.ContainsFunc(p.Violations, isOther))
+	})
 }
 
 // firstSegments returns the trial as it would have ended after so many segments, which must have drained. The first workload

@@ -16,6 +16,7 @@ import (
 const MaxTries = gate.MaxTries
 
 // executeFor executes the trials that the gate asks for, after any that the scenario has had, and returns the one that counts.
+// An interrupted trial comes with the error, and has no judgement.
 func (w Worker) executeFor(ctx context.Context, s scenario.Scenario, p gate.Purpose, given trial.Options, trials ...gate.Trial) (triage.Trial, error) {
 	r := w.run
 	q := r.newQuestion(s, p, given)
@@ -26,11 +27,11 @@ func (w Worker) executeFor(ctx context.Context, s scenario.Scenario, p gate.Purp
 		}
 		t, err := w.executeDecision(ctx, p, d)
 		if err != nil {
-			return triage.Trial{}, err
+			return triage.Trial{Outcome: t.Outcome, Scenario: t.PlayedScenario}, err
 		}
 		trials, q.Confirmed = append(trials, t), r.realWaits.confirmedProperties()
 		if d = gate.Decide(q, trials); !d.Reason.VoidsTrial() {
-			r.progress.countTrial(history.TimeByActivity(t.History), t.IsShortened)
+			r.progress.countTrial(history.TimeByActivity(t.History), given.IsRecheck)
 		}
 	}
 	t := trials[d.Index]
@@ -51,15 +52,17 @@ func (w Worker) executeDecision(ctx context.Context, p gate.Purpose, d gate.Deci
 	r, t := w.run, gate.Trial{Options: d.Options, Reason: d.Reason}
 	out, err := w.executeOnce(ctx, d.Scenario, d.Options)
 	if t.Trial, t.Err = w.judgeAttempt(ctx, d.Scenario, d.Options, out, err); t.Err != nil {
-		if ctx.Err() != nil || errors.Is(t.Err, trial.ErrGivenUp) {
+		if t.Outcome = out; ctx.Err() != nil || errors.Is(t.Err, trial.ErrGivenUp) {
 			return t, t.Err
 		}
-		t.Outcome = out
 	}
 	if t.InfraErr != nil {
 		r.Options.Log.Warn("a trial could not be carried out", "faults", t.Describe("trial"), "error", t.InfraErr)
 	}
 	t.IsWellKnown = t.IsShortened && r.Findings.AcceptsShortenedTrial(t.Trial, p == gate.ForExploring)
+	if t.IsWellKnown && p == gate.ForCell {
+		t.IsWellKnown = !w.newTriager().ShowsNewCause(ctx, t.Trial)
+	}
 	if p == gate.ForRecording {
 		step := findFailedDoctorStep(r.Target, t.Trial)
 		t.IsDiagnosed = step != nil && step.Certain

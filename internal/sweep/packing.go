@@ -46,14 +46,14 @@ func kindOfCell(c plan.Cell) string {
 // segment, it leads the chain.
 func (p packer) takeNextTrial(waiting []plan.Cell) (cells, rest []plan.Cell) {
 	first := waiting[0]
-	if !p.mustLead(first) && !p.canFollow(first) {
+	if !mustLead(first) && !p.canFollow(first) {
 		return []plan.Cell{first}, waiting[1:]
 	}
 	var leaders, followers []int
 	for i, c := range waiting {
 		switch {
 		case p.chainGroupOf(c) != p.chainGroupOf(first):
-		case p.mustLead(c):
+		case mustLead(c):
 			leaders = append(leaders, i)
 		case p.canFollow(c):
 			followers = append(followers, i)
@@ -84,14 +84,12 @@ func (p packer) takeNextTrial(waiting []plan.Cell) (cells, rest []plan.Cell) {
 	return cells, rest
 }
 
-// mustLead reports whether the cell shares a trial only as its first. Once a chain has failed, that holds for the timed
-// cells too: they are likely to meet the same bug, and a leader's violation needs no second trial.
-func (p packer) mustLead(c plan.Cell) bool {
-	return c.MayLeadChain && (c.Segment == nil || c.CatalogueRowName != "" && len(p.chainFailuresByKind) > 0)
-}
+// mustLead reports whether the cell shares a trial only as its first.
+func mustLead(c plan.Cell) bool { return c.MayLeadChain && c.Segment == nil }
 
+// canFollow ignores the failed chains if starts are costly, because a trial for each cell would start more processes.
 func (p packer) canFollow(c plan.Cell) bool {
-	return c.Segment != nil && p.chainFailuresByKind[kindOfCell(c)] < maxChainFailures
+	return c.Segment != nil && (p.sharesStarts || p.chainFailuresByKind[kindOfCell(c)] < maxChainFailures)
 }
 
 // chainGroupOf returns the same name for the cells that can share a chain.

@@ -13,6 +13,8 @@ import (
 type queue struct {
 	createdAt time.Time
 	wakeUp    wakeUp
+	// runsSuspectsAlone is set before the first item, if a violation will end the run.
+	runsSuspectsAlone bool
 
 	mu           sync.Mutex
 	packer       packer
@@ -75,7 +77,14 @@ func (q *queue) retryAlone(item *workItem) bool {
 
 // isPaused reports whether no item may begin now, because one needs the machine to itself. The caller holds the lock.
 func (q *queue) isPaused() bool {
-	return len(q.runningItems) > 0 && (len(q.runsToRetryAlone) > 0 || q.runningItems[0].mustRunAlone)
+	return slices.ContainsFunc(q.runningItems, func(item *workItem) bool { return item.mustRunAlone || len(q.runsToRetryAlone) > 0 })
+}
+
+// pauseFor lets no other item begin until this one has finished.
+func (q *queue) pauseFor(item *workItem) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	item.mustRunAlone = true
 }
 
 // mergeCells puts new cells among the waiting cells, by their positions in order. A waiting cell that is not in that
@@ -97,6 +106,13 @@ func (q *queue) mergeCells(cells, order []plan.Cell) {
 		merged = append(merged, waiting)
 	}
 	q.waitingCells = append(merged, cells...)
+}
+
+// hasRunsToRecord reports whether a fault-free run may still add cells.
+func (q *queue) hasRunsToRecord() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.waitingRuns)+len(q.runsToRetryAlone) > 0 || slices.ContainsFunc(q.runningItems, func(item *workItem) bool { return item.faultFreeRun != nil })
 }
 
 // countChainFailure records that a cell has made a chain fail.
@@ -148,6 +164,8 @@ func (q *queue) nextItem() *workItem {
 		return nil
 	case len(q.runsToRetryAlone) > 0:
 		item.faultFreeRun, q.runsToRetryAlone, item.mustRunAlone = &q.runsToRetryAlone[0], q.runsToRetryAlone[1:], true
+	case len(q.waitingCells) > 0 && q.waitingCells[0].IsSuspect():
+		item.cells, q.waitingCells, item.mustRunAlone = []plan.Cell{q.waitingCells[0]}, q.waitingCells[1:], q.runsSuspectsAlone
 	case len(q.waitingRuns) > 0 && (q.itemsBeforeRun <= 0 || len(q.waitingCells) == 0):
 		item.faultFreeRun, q.waitingRuns, q.itemsBeforeRun = &q.waitingRuns[0], q.waitingRuns[1:], 1
 		if q.packer.sharesStarts { // the cells of a late recording would need a chain of their own

@@ -110,6 +110,7 @@ type Run struct {
 	explorationStats *report.Explored
 	runPlans         []plan.RunPlan // the plans of the recordings so far
 	runsNotRecorded  []string
+	failedBefore     []faults.Fault
 	incidents        *incidentPlayer
 	wasInterrupted   bool
 	notes            *closingNotes
@@ -132,12 +133,13 @@ type Run struct {
 func New(target targets.Target, o Options, servers Servers, pool *Pool, start time.Time) *Run {
 	r := &Run{Target: target, Options: o, Servers: servers, Pool: pool, Baselines: newBaselines(target), Findings: triage.NewFindings(), startedAt: start, judgeHistory: properties.Judge, coverage: newCoverage()}
 	if o.Quick {
-		r.Findings.TriagedPerRole = 1 // a pull request needs its verdict soon, and one scenario is enough to begin the fix
+		r.Findings.TriagedPerRole, r.Findings.SeeksPlainFaults = 1, true // a pull request needs its verdict soon, and one scenario is enough to begin the fix
 	}
 	r.Recorder = &Recorder{run: r, extraRecordingsByRun: map[string][]plan.Recording{}}
 	r.incidents = &incidentPlayer{run: r}
 	r.notes = &closingNotes{isExitExpected: target.Limits.ExitsOnError}
 	r.progress = &progressMeter{options: &r.Options, findings: r.Findings, timeSpent: secondsByActivity{}}
+	r.failedBefore = r.Worker(0).newTriager().FaultsOfSavedFailures()
 	return r
 }
 

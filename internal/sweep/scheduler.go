@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
@@ -27,28 +26,22 @@ type scheduler struct {
 	// unknownReasonByCell is a map from a cell's name to the reason why the cell's chain had an unknown verdict. A
 	// cell has an entry until a separate trial gives the cell a final status.
 	unknownReasonByCell map[string]string
-	isCountedAsDone     map[string]bool // true for each cell that is already counted as done
-	// The progress counts the cells in the same three groups as the report.
-	firstFaultProgress, offPathProgress, secondFaultProgress Progress
-	timeLeft                                                 time.Duration
-	estimatedAt                                              time.Time
+	progress            *cellProgress
 	// hasFollowedRecordedHazard is true once a hazard in a fault-free run has added cells.
 	hasFollowedRecordedHazard atomic.Bool
 }
 
 func newScheduler(r *Run, phase string, cells []plan.Cell, seconds *SecondFaults) *scheduler {
-	s := &scheduler{
-		run: r, queue: newQueue(cells, r.newPacker()), secondFaults: seconds, unknownReasonByCell: map[string]string{}, isCountedAsDone: map[string]bool{},
-		firstFaultProgress: Progress{Phase: phase}, offPathProgress: Progress{Phase: "other traffic"}, secondFaultProgress: Progress{Phase: "recovery"},
-	}
-	s.addToProgress(cells)
+	s := &scheduler{run: r, queue: newQueue(cells, r.newPacker()), secondFaults: seconds, unknownReasonByCell: map[string]string{}}
+	s.progress = newCellProgress(phase, r.progress, s.queue)
+	s.progress.add(cells)
 	return s
 }
 
 // runAll executes all cells of the queue, using all jobs. The next work item is chosen only when a job is free.
 func (s *scheduler) runAll(ctx context.Context) error {
 	r := s.run
-	r.ReportProgress(s.firstFaultProgress.Phase, 0, s.firstFaultProgress.Total)
+	s.progress.update(func() {})
 	awaitWork := func(int) bool { return s.queue.awaitWork() }
 	err := parallel.While(ctx, r.Pool, awaitWork, func(ctx context.Context, worker, _ int) error {
 		w := Worker{r, worker, r.ShouldGiveUp}
@@ -79,7 +72,7 @@ func (s *scheduler) runItem(ctx context.Context, w Worker, item *workItem) (exec
 	case len(item.cells) > 1:
 		err = s.runChain(ctx, w, item)
 	default:
-		err = s.runCell(ctx, w, item.cells[0])
+		err = s.runCell(ctx, w, item)
 	}
 	return true, errUnlessGivenUp(err) // the cells of a trial that was given up keep the status "not tried"
 }
@@ -105,13 +98,21 @@ func (s *scheduler) needsTrial(c plan.Cell) bool {
 	return false
 }
 
-// runCell executes a cell in a trial of its own, and passes the trial to triage.
-func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
-	t, err := w.ExecuteCell(ctx, c)
+// runCell executes the item's only cell, and passes the trial to triage.
+func (s *scheduler) runCell(ctx context.Context, w Worker, item *workItem) error {
+	t, err := w.ExecuteCell(ctx, item.cells[0])
 	if err != nil {
-		return fmt.Errorf("%s: %w", c, err)
+		return fmt.Errorf("%s: %w", item.cells[0], err)
 	}
-	return s.finishCell(ctx, w, c, t)
+	s.pauseIfRunWillEnd(item, t)
+	return s.finishCell(ctx, w, item.cells[0], t)
+}
+
+// pauseIfRunWillEnd leaves the processors to the replay of a violation that will probably end the run.
+func (s *scheduler) pauseIfRunWillEnd(item *workItem, t triage.Trial) {
+	if s.run.Options.StopAtFirst && t.Judgement.Verdict == properties.Fail {
+		s.queue.pauseFor(item)
+	}
 }
 
 // finishCell gives a cell the status that its own trial has shown, and passes the trial to triage.
@@ -200,75 +201,11 @@ func (s *scheduler) setCellStatus(c plan.Cell, status report.Status, reason stri
 		delete(s.unknownReasonByCell, c.String())
 		s.run.coverage.setCellStatus(c, status, reason)
 	})
-	s.countCellAsDone(c)
 	if status == report.NotApplicable {
-		s.takeOutOfProgress(c)
+		s.progress.remove(c)
+	} else {
+		s.progress.countAsDone(c)
 	}
-}
-
-// takeOutOfProgress removes a finished cell from both numbers of the progress, as the report leaves it out of its total.
-func (s *scheduler) takeOutOfProgress(c plan.Cell) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	p := s.progressOf(c)
-	p.Done, p.Total = p.Done-1, p.Total-1
-	s.reportProgress(p)
-}
-
-// countCellAsDone counts a cell as done, unless it is counted already. A cell in a chain counts before the chain
-// has a verdict.
-func (s *scheduler) countCellAsDone(c plan.Cell) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.isCountedAsDone[c.String()] {
-		return
-	}
-	s.isCountedAsDone[c.String()] = true
-	p := s.progressOf(c)
-	p.Done++
-	s.reportProgress(p)
-}
-
-// countCellsAsOpen takes back the progress of cells whose chain has given them no status.
-func (s *scheduler) countCellsAsOpen(cells []plan.Cell) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range cells {
-		if s.isCountedAsDone[c.String()] {
-			delete(s.isCountedAsDone, c.String())
-			s.progressOf(c).Done--
-		}
-	}
-}
-
-// addToProgress counts new cells. The caller holds the lock.
-func (s *scheduler) addToProgress(cells []plan.Cell) {
-	for _, c := range cells {
-		s.progressOf(c).Total++
-	}
-}
-
-func (s *scheduler) progressOf(c plan.Cell) *Progress {
-	switch {
-	case len(c.Scenario.Faults) > 1:
-		return &s.secondFaultProgress
-	case c.IsOffPath:
-		return &s.offPathProgress
-	}
-	return &s.firstFaultProgress
-}
-
-// reportProgress shows the first faults until all of them are done. The caller holds the lock.
-func (s *scheduler) reportProgress(p *Progress) {
-	if s.firstFaultProgress.Done < s.firstFaultProgress.Total {
-		p = &s.firstFaultProgress
-	}
-	if now := time.Now(); now.Sub(s.estimatedAt) >= time.Second { // an estimate looks at every waiting cell
-		s.timeLeft, s.estimatedAt = s.queue.timeLeft(now), now
-	}
-	s.run.progress.update(func(shown *Progress) {
-		shown.Phase, shown.Done, shown.Total, shown.Left = p.Phase, p.Done, p.Total, s.timeLeft
-	})
 }
 
 func (s *scheduler) withLock(do func()) {

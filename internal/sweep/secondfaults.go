@@ -158,7 +158,7 @@ func (s *scheduler) queueSecondFaults(position int, cells []plan.Cell) {
 		cells[i].IsSecondFault = true
 	}
 	s.run.coverage.addPlannedCells(cells...)
-	s.addToProgress(cells)
+	s.progress.add(cells)
 	s.queue.insert(position, cells...)
 }
 

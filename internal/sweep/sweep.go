@@ -36,6 +36,7 @@ func (r *Run) Sweep(ctx context.Context) error {
 	if r.hasContestAmongCells() && r.Options.PointFilter == "" {
 		runs = append(runs, r.contestRun())
 	}
+	s.queue.runsSuspectsAlone = r.Options.StopAtFirst
 	s.queue.addRuns(runs, cellsFirst)
 	for _, rec := range r.Recorder.passedRecordings() {
 		if err := s.queueCellsOf(ctx, rec); err != nil {
@@ -89,7 +90,7 @@ func (s *scheduler) queueCellsOf(ctx context.Context, rec plan.Recording) error 
 		all := plan.Order(r.runPlans, o)
 		races := s.secondFaults.addRun(rec, all)
 		own := s.secondFaults.runFirstFaultsSeparately(r.selectShardCells(slices.Clone(run.Cells)))
-		s.addToProgress(own)
+		s.progress.add(own)
 		if r.isBatchLikeStepwise() {
 			s.queue.joinBatchToStepwise()
 		}
@@ -167,7 +168,7 @@ func (r *Run) planOptions() plan.Options {
 		Faults: r.Options.Faults, PointFilter: r.Options.PointFilter, HasSingleOrder: r.Options.Orders == 1, UsesChains: r.Options.MaxChainLength > 1,
 		AutoCommitInterval: r.Servers.AutoCommitInterval, LeaseByRole: leases, HarnessWritesOrders: len(r.Target.App.SQL) > 0,
 		Broker: r.Servers.Broker, CannotSilence: r.Servers.CannotSilence, Quick: r.Options.Quick, SharesStarts: r.sharesStarts(),
-		HasOwnConsumer: !r.Target.HasBuiltinConsumer(),
+		HasOwnConsumer: !r.Target.HasBuiltinConsumer(), FailedBefore: r.failedBefore,
 	}
 }
 

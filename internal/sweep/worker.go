@@ -46,7 +46,7 @@ func (w Worker) Execute(ctx context.Context, s scenario.Scenario, o trial.Option
 func (w Worker) ExecuteCell(ctx context.Context, c plan.Cell) (triage.Trial, error) {
 	purpose := gate.ForCell
 	if c.FollowsHazard {
-		purpose = gate.ForHazard
+		purpose = gate.ForNewBug
 	}
 	t, err := w.executeFor(ctx, c.Scenario, purpose, trial.Options{})
 	t.FollowsHazard = c.FollowsHazard
@@ -135,7 +135,7 @@ func (w Worker) newTriager() *triage.Triager {
 		w.shouldGiveUp = func(bool) bool { return shouldGiveUp(false) }
 	}
 	return &triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, IsQuick: o.Quick, Log: o.Log,
-		SkipsShrinking: o.SkipShrinking, Secrets:   o.Secrets,
+		SkipsShrinking: o.SkipShrinking, Secrets: o.Secrets,
 		OnFinding: w.run.progress.reportFinding, ReplayFlags: o.ReplayFlags}
 }
 

@@ -224,7 +224,7 @@ type Violation struct {
 }
 
 // Compare ranks two violations for sorting, so that the one that is easier to debug comes first. A violation that
-// reproduces more reliably is easier. In a tie, a violation that needs no `hold` faults (delays) is easier.
+// reproduces more reliably is easier. In a tie, a violation that needs no `hold` faults (delays) is easier, and then one with a plain fault.
 func (v Violation) Compare(other Violation) int {
 	held := func(v Violation) int {
 		if v.Holds != nil {
@@ -232,7 +232,8 @@ func (v Violation) Compare(other Violation) int {
 		}
 		return 0
 	}
-	return cmp.Or(cmp.Compare(other.Reproduced.failureRate(), v.Reproduced.failureRate()), cmp.Compare(held(v), held(other)), v.Reproduced.Compare(other.Reproduced))
+	return cmp.Or(cmp.Compare(other.Reproduced.failureRate(), v.Reproduced.failureRate()), cmp.Compare(held(v), held(other)),
+		trueFirst(HasPlainFault(v), HasPlainFault(other)), v.Reproduced.Compare(other.Reproduced))
 }
 
 // Reproduced holds the number of replays of a violation's scenario (Runs), and the number of replays that failed

@@ -17,14 +17,14 @@ const (
 	ForAnyVerdict Purpose = iota // the caller accepts any verdict
 	ForRecording                 // a fault-free run, from which cells are planned
 	ForCell                      // a cell, whose fault must fire
-	ForHazard                    // like ForCell, but the cell follows a hazard, so its waits are never shortened
+	ForNewBug                    // like ForCell, but a hazard or a chain has hinted at another bug, so its waits are never shortened
 	ForChain                     // several cells, which the caller splits if they do not pass
 	ForExploring                 // a random scenario, whose faults need not fire
 	ForReplay                    // a scenario that the user has given
 	ForIncident                  // a variant of an incident, whose faults must fire
 )
 
-func (p Purpose) testsOneCell() bool { return p == ForCell || p == ForHazard }
+func (p Purpose) testsOneCell() bool { return p == ForCell || p == ForNewBug }
 
 func (p Purpose) mayShortenWaits() bool { return p == ForCell || p == ForChain || p == ForExploring }
 

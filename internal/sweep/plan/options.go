@@ -19,6 +19,8 @@ type Options struct {
 	// PointFilter selects the cells whose point contains this text. A text that names one replica, such as
 	// relay.0, also selects the points that match any replica (relay.*).
 	PointFilter string
+	// FailedBefore are the faults that have shown a bug in an earlier run. They change only the order of the cells.
+	FailedBefore []faults.Fault
 	// HasSingleOrder is true if the stepwise run places only one order. A failed order may leave bad state in the
 	// app's memory, which only the next order reveals. If the stepwise run has no second order, only the other
 	// recorded runs can reveal that state.

@@ -144,45 +144,6 @@ func (r *parsedRun) mayBelongTo(kind eventpath.Kind) func(*history.Exchange) boo
 	return func(e *history.Exchange) bool { return len(isOfStep) == 0 || isOfStep[e] }
 }
 
-// withKillInSplitFirst puts the kill between the two commits of a request before all other cells, if the run shows that the
-// request commits its change and its outbox row apart. A quick run does so too between a commit and a publish without any row. Unlike a
-// fault at that publish, this kill can still be replayed after the fix.
-func withKillInSplitFirst(cells []Cell, run *parsedRun, o Options) []Cell {
-	if run.Name != RunStepwise || !o.wantsFaultKind(faults.Kill) {
-		return cells
-	}
-	d := newCellBuilder(run, o)
-	for _, split := range run.finder().Splits() {
-		if first := run.completedExchange(split.Exchanges[0]); split.Kind == eventpath.CommittedApart && first != nil {
-			d.addCell(faults.Fault{At: run.faultPoint(first, first.ProcessedMoment()), Do: faults.Kill}, rankKillInSplit)
-		}
-	}
-	if commit := run.commitBeforeDirectSend(); commit != nil && o.Quick {
-		d.addCell(faults.Fault{At: run.faultPoint(commit, commit.ProcessedMoment()), Do: faults.Kill}, rankKillInSplit)
-	}
-	others := slices.DeleteFunc(cells, func(c Cell) bool {
-		return slices.ContainsFunc(d.cells, func(first Cell) bool { return first.String() == c.String() })
-	})
-	return append(WithoutChains(d.cells...), others...)
-}
-
-// commitBeforeDirectSend returns the first order's commit, if the app then publishes an event whose row nobody reads or marks.
-func (r *parsedRun) commitBeforeDirectSend() *history.Exchange {
-	placed, _ := r.Scenario.Orders()
-	if len(placed) == 0 {
-		return nil
-	}
-	steps := slices.DeleteFunc(r.completedSteps(r.finder().Of(placed[0])), func(s eventpath.Step) bool { return s.Last().Role() == faults.Consumer })
-	hops := eventpath.Hops(steps)
-	if len(hops) != 1 || hops[0].Kind != eventpath.AppHop {
-		return nil
-	}
-	if out := hops[0].Outputs; len(out) == 2 && out[0].Kind == eventpath.Commit && out[1].Last().Server() == faults.Broker {
-		return out[0].Last()
-	}
-	return nil
-}
-
 // completedExchange returns the run's own copy of an exchange, or nil if no fault can fire at it.
 func (r *parsedRun) completedExchange(e *history.Exchange) *history.Exchange {
 	return r.exchanges.First(func(x *history.Exchange) bool { return x.First.Seq == e.First.Seq })

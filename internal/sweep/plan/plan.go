@@ -74,18 +74,24 @@ func ForRun(rec Recording, o Options) RunPlan {
 		copy(cells, WithoutChains(cells[:min(LikeliestCells, len(cells))]...))
 	}
 	refusals, omittedRefusals := refusalCells(run, o)
-	whole := RunPlan{Recording: rec, Cells: withKillInSplitFirst(slices.Concat(timed, cells, refusals), run, o), Omitted: append(omitted, omittedRefusals...), ExtendedScenario: extended}
+	whole := RunPlan{Recording: rec, Cells: slices.Concat(timed, cells, refusals), Omitted: append(omitted, omittedRefusals...), ExtendedScenario: extended}
 	if o.Quick {
 		return quickPlan(run, whole, o)
 	}
+	whole.Cells = withSuspectsFirst(whole.Cells, run, o)
 	return whole
 }
 
 // Order returns the cells of the runs in the order in which a sweep tests them. The cells at single exchanges are
 // sorted by rank. The slow cells of the catalogue are inserted after the first [cellsBeforeSlowCells] cells, and the
 // postponed cells in the middle of the list. The quick plan begins with its slow cells, because the whole plan takes
-// little longer than the slowest of them. Only a kill that is known to find a bug comes before them.
+// little longer than the slowest of them. Only the cells of [takeFirstCells] come before them.
 func Order(runs []RunPlan, o Options) []Cell {
+	first, rest := takeFirstCells(orderByRank(runs, o), o)
+	return append(first, rest...)
+}
+
+func orderByRank(runs []RunPlan, o Options) []Cell {
 	var cells, slow, postponed []Cell
 	for _, run := range runs {
 		for _, c := range run.Cells {
@@ -101,8 +107,7 @@ func Order(runs []RunPlan, o Options) []Cell {
 	}
 	SortByRank(cells)
 	if o.Quick {
-		splitCount := len(slices.DeleteFunc(slices.Clone(cells), func(c Cell) bool { return c.Rank != rankKillInSplit }))
-		return slices.Insert(cells, splitCount, slices.Concat(slow, postponed)...)
+		return slices.Concat(slow, postponed, cells)
 	}
 	if o.UsesChains {
 		putLastChainsFirst(cells)

@@ -46,7 +46,7 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 	d.assignSegments()
 	placeOneOrderForSecondFaults(d.cells)
 	SortByRank(d.cells)
-	cells := withKillInSplitFirst(append(quickCatalogueCells(whole.Cells), d.cells...), run, o)
+	cells := withSuspectsFirst(append(quickCatalogueCells(whole.Cells), d.cells...), run, o)
 	if o.SharesStarts {
 		run.shareStarts(cells)
 	}

@@ -22,8 +22,11 @@ const (
 	rankOmitted       // a cell that exists only with [Options.IncludeOmitted]
 )
 
-// rankKillInSplit is the rank of a kill between a request's change and its outbox row, which a fault-free run has seen commit apart.
-const rankKillInSplit = rankKillBetweenEffects - 1
+// These ranks come before all others. Only [withSuspectsFirst] gives them.
+const (
+	rankSuspect = rankLikely - 1             // the fault-free run shows the steps of a hop in an unsafe order
+	rankLikely  = rankKillBetweenEffects - 1 // the hop is safe only if some timer repairs it
+)
 
 // rankRefusal is the rank of a refusal. Like a connection that breaks during a change, it tests how a role handles an error.
 const rankRefusal = rankUnknownOutcome

@@ -88,7 +88,7 @@ func (tr *Triager) saveFiles(x *finding, t Trial, violation explainedViolation) 
 // reserveFindingPath returns an unused path for a finding's files, under OutputDir and without an extension. It
 // creates an empty scenario file at that path, so that no other worker can choose the same path.
 func (tr *Triager) reserveFindingPath(property string) (string, error) {
-	dir := filepath.Join(tr.OutputDir, "failures")
+	dir := tr.failuresDir()
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}

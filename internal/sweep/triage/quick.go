@@ -3,6 +3,7 @@ package triage
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
@@ -46,17 +47,14 @@ func (tr *Triager) deadlineWithinShare(deadline time.Time) time.Time {
 	return deadline
 }
 
-// isCauseCovered reports whether a violation with this key of [Findings.latestViolationByCause] has been reproduced, or
-// is being replayed. The caller holds the lock.
-func (f *Findings) isCauseCovered(key string) bool {
-	v := f.latestViolationByCause[key]
-	return v != nil && (v.Reproduced.Failed > 0 || v.Reproduced.Runs == 0)
-}
-
 // replayForQuickRun replays a finding once, and again while it is not reproduced and there is time. It returns the trial
 // that is saved afterwards.
 func (tr *Triager) replayForQuickRun(ctx context.Context, x *finding, t Trial) (Trial, error) {
 	f := tr.Findings
+	if slices.Contains(t.Replays.Properties, x.judgedProperty) {
+		f.withLock(func() { x.reportEntry.Reproduced, x.replayTime = report.Reproduced{Failed: 1, Runs: 1}, t.Replays.Took })
+		return t, nil
+	}
 	if small, failed, err := tr.replayOneOrder(ctx, x, t); failed || err != nil {
 		return small, err
 	}

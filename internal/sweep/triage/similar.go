@@ -80,7 +80,10 @@ func (f *Findings) findViolationBySingleFault(property string, s scenario.Scenar
 func (f *Findings) ExpectsViolation(s scenario.Scenario, random bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.ContainsFunc(f.propertyNames, func(property string) bool { return f.isWellKnown(property, s, random) })
+	return slices.ContainsFunc(f.propertyNames, func(property string) bool {
+		mayBeSaved := f.SeeksPlainFaults && report.ArePlain(s.AllFaults()) && f.hasOnlyLongFindings(property) // that needs the full waits
+		return f.isWellKnown(property, s, random) && !mayBeSaved
+	})
 }
 
 // AcceptsShortenedTrial reports whether the result of a trial with shortened waits can be accepted. A pass is always

@@ -175,7 +175,7 @@ func (tr *Triager) reportEntryIfNewViolation(property, cause string, t Trial) *r
 	}
 	hasEnough, causeKey := f.hasEnoughFindings(property, t.Scenario, t.IsRandom), property+" "+cause
 	if tr.IsQuick && cause != "" && !t.IsShortened { // a trial with short waits is no evidence for a new cause
-		hasEnough = f.isCauseCovered(causeKey)
+		hasEnough = f.isCauseCovered(property, cause) && !f.isSimplerThanSaved(property, cause, t.Scenario)
 	}
 	switch {
 	case known != nil:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -35,6 +36,14 @@ type Trial struct {
 	TargetMisbehaved bool
 	// HasUnprovenFailure is true if the verdict is unknown because a violation could be neither confirmed nor refuted.
 	HasUnprovenFailure bool
+	// Replays is set if the trial repeats the faults of one with violations.
+	Replays Replay
+}
+
+// Replay says which properties the earlier trial has violated, and how long the repeat took in real time.
+type Replay struct {
+	Properties []string
+	Took       time.Duration
 }
 
 // AllFaultsFired reports whether the trial finished and every planned fault fired.

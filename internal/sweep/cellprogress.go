@@ -1,0 +1,104 @@
+package sweep
+
+import (
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
+)
+
+// cellProgress counts the cells of a sweep in the same three groups as the report, and shows one group after another. What it
+// shows never steps back. It is safe for concurrent use.
+type cellProgress struct {
+	meter *progressMeter
+	queue *queue
+
+	mu          sync.Mutex
+	groups      [3]cellGroup
+	shownGroup  int
+	timeLeft    time.Duration
+	estimatedAt time.Time
+}
+
+type cellGroup struct {
+	phase  string
+	total  int
+	isDone map[string]bool
+	// mostDone stands still while cells that were counted are executed again.
+	mostDone int
+}
+
+func newCellProgress(phase string, meter *progressMeter, q *queue) *cellProgress {
+	p := &cellProgress{meter: meter, queue: q}
+	for i, name := range []string{phase, "other traffic", "recovery"} {
+		p.groups[i] = cellGroup{phase: name, isDone: map[string]bool{}}
+	}
+	return p
+}
+
+func (p *cellProgress) groupOf(c plan.Cell) *cellGroup {
+	switch {
+	case len(c.Scenario.Faults) > 1:
+		return &p.groups[2]
+	case c.IsOffPath:
+		return &p.groups[1]
+	}
+	return &p.groups[0]
+}
+
+func (p *cellProgress) add(cells []plan.Cell) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, c := range cells {
+		p.groupOf(c).total++
+	}
+}
+
+// remove takes out a cell that the report leaves out of its total.
+func (p *cellProgress) remove(c plan.Cell) {
+	p.update(func() {
+		p.groupOf(c).total--
+		delete(p.groupOf(c).isDone, c.String())
+	})
+}
+
+// countAsDone may be called before the cell's chain has a verdict, and again afterwards.
+func (p *cellProgress) countAsDone(c plan.Cell) {
+	p.update(func() { p.groupOf(c).isDone[c.String()] = true })
+}
+
+// countAsOpen is for the cells whose chain has given them no status.
+func (p *cellProgress) countAsOpen(cells []plan.Cell) {
+	p.update(func() {
+		for _, c := range cells {
+			delete(p.groupOf(c).isDone, c.String())
+		}
+	})
+}
+
+func (p *cellProgress) isDone(c plan.Cell) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.groupOf(c).isDone[c.String()]
+}
+
+// update changes the counts and shows them.
+func (p *cellProgress) update(change func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	change()
+	for i := p.shownGroup; i < len(p.groups) && !p.queue.hasRunsToRecord(); i++ {
+		if len(p.groups[i].isDone) < p.groups[i].total {
+			p.shownGroup = i
+			break
+		}
+	}
+	if now := time.Now(); now.Sub(p.estimatedAt) >= time.Second { // an estimate looks at every waiting cell
+		p.timeLeft, p.estimatedAt = p.queue.timeLeft(now), now
+	}
+	g := &p.groups[p.shownGroup]
+	g.mostDone = max(g.mostDone, len(g.isDone))
+	p.meter.update(func(shown *Progress) {
+		shown.Phase, shown.Done, shown.Total, shown.Left = g.phase, g.mostDone, max(g.total, g.mostDone), p.timeLeft
+	})
+}

@@ -1,0 +1,122 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+)
+
+// The order of the steps in a fault-free run often shows where an event will get lost. Such a suspect only gets the first trial,
+// and accuses nobody, because a sweeper may repair what looks wrong.
+
+// IsSuspect reports whether the fault-free run lets us expect the cell to fail.
+func (c Cell) IsSuspect() bool { return c.Rank == rankSuspect }
+
+// withSuspectsFirst puts the cells of the stepwise run's suspects before all others. A whole sweep begins with the kills between two
+// servers anyway, so it only gets the kill between the two commits of a request.
+func withSuspectsFirst(cells []Cell, run *parsedRun, o Options) []Cell {
+	if run.Name != RunStepwise {
+		return cells
+	}
+	d := newCellBuilder(run, o)
+	for _, split := range run.finder().Splits() {
+		if first := run.completedExchange(split.Exchanges[0]); split.Kind == eventpath.CommittedApart && first != nil && o.wantsFaultKind(faults.Kill) {
+			d.addCell(faults.Fault{At: run.faultPoint(first, first.ProcessedMoment()), Do: faults.Kill}, rankSuspect)
+		}
+	}
+	if placed, _ := run.Scenario.Orders(); o.Quick && len(placed) > 0 {
+		for _, hop := range eventpath.Hops(run.completedSteps(run.finder().Of(placed[0]))) {
+			d.addSuspectOf(hop)
+		}
+	}
+	for i, suspect := range d.cells {
+		if at := slices.IndexFunc(cells, func(c Cell) bool { return c.String() == suspect.String() }); at >= 0 {
+			d.cells[i].Scenario, cells = cells[at].Scenario, slices.Delete(cells, at, at+1) // its later orders may show another bug
+		} else if o.Quick && run.isInFirstStep(*suspect.Fault.At) {
+			d.cells[i].Scenario.Workload = suspect.Scenario.Workload[:1:1]
+		}
+	}
+	return append(WithoutChains(d.cells...), cells...)
+}
+
+func (r *parsedRun) isInFirstStep(p faults.Point) bool {
+	i := r.exchangeIndexOf(p)
+	return i >= 0 && len(r.steps) > 0 && r.exchanges[i].SentIndex < r.steps[0].endIndex
+}
+
+// addSuspectOf prefers a fault at a commit, which can still be replayed after the fix.
+func (d *cellBuilder) addSuspectOf(h eventpath.Hop) {
+	if len(h.Outputs) == 0 {
+		return
+	}
+	add := func(kind faults.Kind, e *history.Exchange, m faults.Moment, rank int) {
+		if d.options.wantsFaultKind(kind) {
+			d.addCell(faults.Fault{At: d.pointOnAnyReplica(e, m), Do: kind}, rank)
+		}
+	}
+	output, claim := h.Outputs[0].Last(), lastChange(h.Input)
+	isPublish := func(s eventpath.Step) bool { return s.Kind == eventpath.Publish }
+	switch {
+	case h.Kind == eventpath.AppHop && slices.ContainsFunc(h.Outputs, isPublish): // a dual write, in either order
+		add(faults.Kill, output, output.ProcessedMoment(), rankSuspect)
+	case h.Kind == eventpath.ConsumerHop && h.SettlesFirst():
+		add(faults.Kill, output, faults.Before, rankSuspect)
+	case claim != nil && len(h.Settlement) == 0 && h.Kind == eventpath.RelayHop: // the claim is the mark
+		add(faults.Kill, claim, claim.ProcessedMoment(), rankSuspect)
+	case h.Kind == eventpath.RelayHop && len(h.Settlement) > 0 && !output.IsTwoWay(): // nobody confirms the publish
+		add(faults.Cut, output, faults.Before, rankSuspect)
+	case claim != nil: // the claim may never end
+		add(faults.Kill, claim, claim.ProcessedMoment(), rankLikely)
+	}
+}
+
+// lastChange returns the end of the last step that commits a change, or nil.
+func lastChange(steps []eventpath.Step) *history.Exchange {
+	for _, s := range slices.Backward(steps) {
+		if s.Changes != "" {
+			return s.Last()
+		}
+	}
+	return nil
+}
+
+// takeFirstCells splits off the cells that go before the slow ones: the suspects, one cell for each of [Options.FailedBefore], and
+// the likely ones.
+func takeFirstCells(cells []Cell, o Options) (first, rest []Cell) {
+	rest = slices.Clone(cells)
+	takeOne := func(matches func(Cell) bool) bool {
+		i := slices.IndexFunc(rest, matches)
+		if i >= 0 {
+			first = append(first, rest[i])
+			rest = slices.Delete(rest, i, i+1)
+		}
+		return i >= 0
+	}
+	for takeOne(Cell.IsSuspect) {
+	}
+	for _, f := range o.FailedBefore {
+		if isAlike := func(c Cell) bool { return haveSameTarget(c.Fault, f) }; !slices.ContainsFunc(first, isAlike) {
+			takeOne(isAlike)
+		}
+	}
+	for takeOne(func(c Cell) bool { return c.Rank == rankLikely || o.Quick && isFailedFirstPublish(c) }) {
+	}
+	return first, rest
+}
+
+// haveSameTarget ignores the order, the replica and the length of an outage, which a saved file states in its own way.
+func haveSameTarget(a, b faults.Fault) bool {
+	type target struct {
+		kind      faults.Kind
+		series    history.Series
+		of        faults.Access
+		moment    faults.Moment
+		takesTime bool
+	}
+	targetOf := func(f faults.Fault) target {
+		return target{f.Do, history.SeriesOf(*f.At), f.At.Of, f.At.Moment, f.For+f.Later > 0 || f.Lasts != ""}
+	}
+	return a.At != nil && b.At != nil && targetOf(a) == targetOf(b)
+}

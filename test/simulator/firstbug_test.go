@@ -1,0 +1,130 @@
+package simulator
+
+import (
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// quickRun is the quick plan of an ordinary outbox, of which only the stepwise run has been executed.
+type quickRun struct {
+	*sweep.Run
+	cells      []plan.Cell
+	trialCount int
+}
+
+func planQuickRun(t *testing.T, bug Bug, dir string) *quickRun {
+	t.Helper()
+	d, r := ordinaryDraw(), &quickRun{}
+	if d.Bug = bug; bug == LeaseNeverEnds {
+		d.Lease, d.LeaseTime = LeaseInRow, time.Minute
+	}
+	target, err := d.target()
+	if err != nil {
+		t.Fatal(err)
+	}
+	job := &Job{Outbox: d.Outbox, Target: target, Clock: &trial.ClockChoice{}, OnTrial: func([]history.Event, error) { r.trialCount++ }}
+	o := sweep.Options{Orders: 3, Quick: true, Faults: []faults.Kind{faults.Kill, faults.Cut}, MaxChainLength: 32, SkipShrinking: true, OutputDir: dir, Log: slog.New(slog.DiscardHandler)}
+	r.Run = sweep.New(target, o, sweep.Servers{Broker: d.Broker, Clock: job.Clock, TempDir: dir}, &sweep.Pool{Jobs: []sweep.Job{job}}, time.Now())
+	if err := r.Recorder.RecordRuns(t.Context(), plan.RunStepwise); err != nil {
+		t.Fatal(err)
+	}
+	if r.cells, err = r.Plan(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	r.cells, r.trialCount = slices.DeleteFunc(r.cells, func(c plan.Cell) bool { return job.WhyNotApplicable(c.Scenario) != "" }), 0
+	return r
+}
+
+func (r *quickRun) test(t *testing.T, cells ...plan.Cell) report.Result {
+	t.Helper()
+	if err := r.RunCells(t.Context(), "sweep", cells); err != nil {
+		t.Fatal(err)
+	}
+	return r.Result()
+}
+
+func TestSimulatedSuspectsFailAtTheFirstCellWithOneOrder(t *testing.T) {
+	for _, bug := range []Bug{OutboxRowApart, MarksBeforePublish, LeaseNeverEnds, AcksBeforeEffect} {
+		r := planQuickRun(t, bug, t.TempDir())
+		first := r.cells[0]
+		if result := r.test(t, first); result.Verdict != properties.Fail || first.Fault.Do != faults.Kill || len(first.Scenario.Workload) != 1 {
+			t.Errorf("%s: %s after %s, with %d steps", bug, result.Verdict, first, len(first.Scenario.Workload))
+		}
+	}
+	if r := planQuickRun(t, NoBug, t.TempDir()); slices.ContainsFunc(r.cells, plan.Cell.IsSuspect) {
+		t.Errorf("a correct outbox has the suspect %s", r.cells[0])
+	}
+}
+
+func withoutLoneCells(cells []plan.Cell) []plan.Cell {
+	return slices.DeleteFunc(slices.Clone(cells), func(c plan.Cell) bool { return c.Segment == nil })
+}
+
+func failedCells(r report.Result) (names []string) {
+	for _, row := range r.Matrix {
+		for _, c := range row.Cells {
+			if c.Status == report.Violated {
+				names = append(names, c.Fault+" "+row.Exchange+" "+c.Moment)
+			}
+		}
+	}
+	for _, p := range r.Properties { // a list of known failures depends on these
+		for _, s := range p.Seen {
+			names = append(names, s.Fault+": "+s.Cause)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func TestSimulatedChainsBlameTheSameCellsAsSeparateTrials(t *testing.T) {
+	for _, bug := range []Bug{MarksBeforePublish, AcksBeforeEffect, NoDeduplication, LeaseNeverEnds} {
+		chained, alone, done := planQuickRun(t, bug, t.TempDir()), planQuickRun(t, bug, t.TempDir()), []int{}
+		chained.Options.Progress = func(p sweep.Progress) {
+			if p.Phase == "sweep" {
+				done = append(done, p.Done)
+			}
+		}
+		got := failedCells(chained.test(t, withoutLoneCells(chained.cells)...))
+		want := failedCells(alone.test(t, plan.WithoutChains(withoutLoneCells(alone.cells)...)...))
+		if len(want) < 2 || !slices.Equal(got, want) || !slices.IsSorted(done) {
+			t.Errorf("%s: chains blame %q, and separate trials %q; the progress was %v", bug, got, want, done)
+		}
+		// Each loss ends its chain, and one more trial proves each cause. Duplicates share a chain.
+		most := map[Bug]int{MarksBeforePublish: 9, AcksBeforeEffect: 5, NoDeduplication: 5, LeaseNeverEnds: 4}[bug]
+		if chained.trialCount > most {
+			t.Errorf("%s: the chains took %d trials, want at most %d", bug, chained.trialCount, most)
+		}
+	}
+}
+
+func TestSimulatedFailuresComeFirstAfterTheFix(t *testing.T) {
+	dir := t.TempDir()
+	usual, broken := planQuickRun(t, NoBug, dir), planQuickRun(t, NoDeduplication, dir)
+	broken.test(t, slices.DeleteFunc(withoutLoneCells(broken.cells), func(c plan.Cell) bool { return !c.Fault.At.Link.Is(faults.Consumer) })...)
+	fixed := planQuickRun(t, NoBug, dir)
+	if usual.cells[0].Fault.At.Link.Is(faults.Consumer) || !fixed.cells[0].Fault.At.Link.Is(faults.Consumer) || len(fixed.cells) != len(usual.cells) {
+		t.Errorf("the plan begins with %s, and after the failure with %s", usual.cells[0], fixed.cells[0])
+	}
+}
+
+func TestSimulatedOutagesGiveWayToAPlainFault(t *testing.T) {
+	r := planQuickRun(t, MarksBeforePublish, t.TempDir())
+	outage := r.cells[slices.IndexFunc(r.cells, func(c plan.Cell) bool { return c.OutageTime() > 0 })]
+	for _, c := range []plan.Cell{outage, r.cells[0]} {
+		if bugs := report.Bugs(r.test(t, c)); len(bugs) != 1 || !strings.HasPrefix(bugs[0].Fault, string(c.Fault.Do)) {
+			t.Errorf("after %s the bugs are %+v", c, bugs)
+		}
+	}
+}
