@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/properties"
@@ -77,6 +78,20 @@ func TestAFaultIsNotShownAfterAMessageThatWasNeverSent(t *testing.T) {
 		f := failure{Bug: Bug{Violation: properties.Violation{Order: "o1"}}, view: v, fired: v.FiredFaults[0]}
 		if got := f.hasTakenBeforeFault(publish); got != want {
 			t.Errorf("%s: sent before the fault: %t", steps, got)
+		}
+	}
+}
+
+// A relay may write the same statement before and after its publish.
+func TestACutPublishPointsAtTheLastWriteThatHappened(t *testing.T) {
+	const order = "place o1; insert orders o1; insert jobs o1; update jobs o1; publish o1; "
+	path := eventpath.NewFinder(play(order + "update jobs o1")).Of("o1")
+	for afterFault, want := range map[string]eventpath.Kind{"": eventpath.Claim, "; update jobs o1": eventpath.Mark} {
+		v := play(order + "kill" + afterFault)
+		f := failure{Bug: Bug{Property: properties.NoLostEvent, Violation: properties.Violation{Order: "o1"}}, view: v, fired: v.FiredFaults[0]}
+		f.fault, f.hit = faults.Fault{Do: faults.Cut}, v.Exchanges().First((*history.Exchange).IsPublish)
+		if steps := f.chooseSteps(path); len(ofKind(steps, want)) != 1 {
+			t.Errorf("with %q after the cut: the steps are %v, want the %s", afterFault, steps, want)
 		}
 	}
 }
