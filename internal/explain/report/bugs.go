@@ -111,7 +111,7 @@ func (f Finding) sharesRootWith(other Finding) bool {
 	case slices.Contains(causesInRequests(), f.causeName()) && f.operation() != other.operation():
 		return false
 	}
-	return areRelatedCauses(f.causeName(), other.causeName())
+	return AreRelatedCauses(f.causeName(), other.causeName())
 }
 
 // isOtherViewOf reports whether two properties object to what one fault did to one order.
@@ -187,7 +187,8 @@ func relatedCauses() [][]string {
 	}
 }
 
-func areRelatedCauses(a, b string) bool {
+// AreRelatedCauses reports whether one bug may show by both causes.
+func AreRelatedCauses(a, b string) bool {
 	return a == b || slices.ContainsFunc(relatedCauses(), func(group []string) bool { return slices.Contains(group, a) && slices.Contains(group, b) })
 }
 
@@ -201,7 +202,7 @@ func causesInRequests() []string {
 func (b Bug) explains(property string, s Sighting) bool {
 	seen := Finding{Violation: Violation{Fault: s.Fault, Outcome: s.Outcome}}
 	return slices.ContainsFunc(b.findings(), func(f Finding) bool {
-		isAlike := areRelatedCauses(f.causeName(), s.Cause) && !f.hitsOtherCodeThan(seen)
+		isAlike := AreRelatedCauses(f.causeName(), s.Cause) && !f.hitsOtherCodeThan(seen)
 		return f.Property.Name == property && (f.Sighting == s || isAlike)
 	})
 }

@@ -17,6 +17,13 @@ func (f *Findings) isCauseCovered(property, cause string) bool {
 	return v != nil && (v.Reproduced.Failed > 0 || v.Reproduced.Runs == 0)
 }
 
+// isBugCovered also accepts a cause that the report takes for the same bug. The caller holds the lock.
+func (f *Findings) isBugCovered(property, cause string) bool {
+	return slices.ContainsFunc(f.faultsAndCausesByProperty[property], func(s report.Seen) bool {
+		return report.AreRelatedCauses(s.Cause, cause) && f.isCauseCovered(property, s.Cause)
+	})
+}
+
 // isSimplerThanSaved reports whether the scenario is the first plain one for a cause that fails the run. The caller holds the lock.
 func (f *Findings) isSimplerThanSaved(property, cause string, s scenario.Scenario) bool {
 	v := f.latestViolationByCause[property+" "+cause]
@@ -39,7 +46,7 @@ func (tr *Triager) ShowsNewCause(ctx context.Context, t Trial) bool {
 		}
 		explained, err := explain(ctx, t, p.Property, p.Violations[0])
 		if cause := explained.sightingIn(t).Cause; err == nil && cause != "" {
-			tr.Findings.withLock(func() { isNew = !tr.Findings.isCauseCovered(p.Property, cause) })
+			tr.Findings.withLock(func() { isNew = !tr.Findings.isBugCovered(p.Property, cause) })
 		}
 		return isNew
 	})
@@ -81,5 +88,5 @@ func (tr *Triager) AddIfProven(ctx context.Context, chain Trial, cell scenario.S
 func (f *Findings) isProven(property, cause string, cell scenario.Scenario) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.isCauseCovered(property, cause) && !f.isSimplerThanSaved(property, cause, cell)
+	return f.isBugCovered(property, cause) && !f.isSimplerThanSaved(property, cause, cell)
 }
