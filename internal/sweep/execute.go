@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -18,7 +19,7 @@ const MaxTries = gate.MaxTries
 // executeFor executes the trials that the gate asks for, after any that the scenario has had, and returns the one that counts.
 // An interrupted trial comes with the error, and has no judgement.
 func (w Worker) executeFor(ctx context.Context, s scenario.Scenario, p gate.Purpose, given trial.Options, trials ...gate.Trial) (triage.Trial, error) {
-	r := w.run
+	r, begin := w.run, time.Now()
 	q := r.newQuestion(s, p, given)
 	d := gate.Decide(q, trials)
 	for d.Step == gate.Execute {
@@ -36,6 +37,9 @@ func (w Worker) executeFor(ctx context.Context, s scenario.Scenario, p gate.Purp
 	}
 	t := trials[d.Index]
 	t.Judgement, t.HasUnprovenFailure = d.Judgement, d.Step == gate.SayUnknown
+	if d.Index > 0 && p == gate.ForCell && trials[0].IsShortened { // a replay would be the same as that first trial
+		t.Replays = triage.Replay{Properties: triage.ViolatedProperties(trials[0].Judgement), Took: time.Since(begin) / time.Duration(len(trials))}
+	}
 	switch {
 	case t.Err != nil:
 		return triage.Trial{}, t.Err

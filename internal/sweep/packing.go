@@ -22,11 +22,13 @@ const (
 // A clock that turns real may change the answer later. Every cell can run alone too, so only the packing changes then.
 func (r *Run) sharesStarts() bool {
 	limit := costlyStartTime
-	if r.Servers.Clock != nil && r.Servers.Clock.WhyReal() == "" {
+	if r.skipsTime() {
 		limit = costlyStartTimeWithSkips
 	}
 	return r.Options.Quick && r.Options.MaxChainLength > 1 && r.Pool.startCost() >= limit
 }
+
+func (r *Run) skipsTime() bool { return r.Servers.Clock != nil && r.Servers.Clock.WhyReal() == "" }
 
 // packer decides which of the waiting cells share the next trial. It never decides which cells are tested.
 type packer struct {

@@ -13,7 +13,7 @@ import (
 type queue struct {
 	createdAt time.Time
 	wakeUp    wakeUp
-	// runsSuspectsAlone is set before the first item, if a violation will end the run.
+	// runsSuspectsAlone is set before the first item.
 	runsSuspectsAlone bool
 
 	mu           sync.Mutex

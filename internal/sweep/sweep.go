@@ -36,7 +36,8 @@ func (r *Run) Sweep(ctx context.Context) error {
 	if r.hasContestAmongCells() && r.Options.PointFilter == "" {
 		runs = append(runs, r.contestRun())
 	}
-	s.queue.runsSuspectsAlone = r.Options.StopAtFirst
+	// Other trials would only prove the same bug side by side. On the real clock, a proof leaves the processors idle.
+	s.queue.runsSuspectsAlone = r.Options.StopAtFirst || r.Options.Quick && r.skipsTime()
 	s.queue.addRuns(runs, cellsFirst)
 	for _, rec := range r.Recorder.passedRecordings() {
 		if err := s.queueCellsOf(ctx, rec); err != nil {

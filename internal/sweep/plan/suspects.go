@@ -33,7 +33,8 @@ func withSuspectsFirst(cells []Cell, run *parsedRun, o Options) []Cell {
 	}
 	for i, suspect := range d.cells {
 		if at := slices.IndexFunc(cells, func(c Cell) bool { return c.String() == suspect.String() }); at >= 0 {
-			d.cells[i].Scenario, cells = cells[at].Scenario, slices.Delete(cells, at, at+1) // its later orders may show another bug
+			d.cells[i].Scenario = cells[at].Scenario // its later orders may show another bug
+			cells = slices.Delete(cells, at, at+1)
 		} else if o.Quick && run.isInFirstStep(*suspect.Fault.At) {
 			d.cells[i].Scenario.Workload = suspect.Scenario.Workload[:1:1]
 		}
