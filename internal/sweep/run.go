@@ -133,7 +133,7 @@ type Run struct {
 func New(target targets.Target, o Options, servers Servers, pool *Pool, start time.Time) *Run {
 	r := &Run{Target: target, Options: o, Servers: servers, Pool: pool, Baselines: newBaselines(target), Findings: triage.NewFindings(), startedAt: start, judgeHistory: properties.Judge, coverage: newCoverage()}
 	if o.Quick {
-		r.Findings.TriagedPerRole, r.Findings.SeeksPlainFaults = 1, true // a pull request needs its verdict soon, and one scenario is enough to begin the fix
+		r.Findings.TriagedPerRole, r.Findings.IsQuick = 1, true // a pull request needs its verdict soon, and one scenario is enough to begin the fix
 	}
 	r.Recorder = &Recorder{run: r, extraRecordingsByRun: map[string][]plan.Recording{}}
 	r.incidents = &incidentPlayer{run: r}

@@ -64,10 +64,10 @@ func (d *cellBuilder) addSuspectOf(h eventpath.Hop) {
 		add(faults.Kill, output, output.ProcessedMoment(), rankSuspect)
 	case h.Kind == eventpath.ConsumerHop && h.SettlesFirst():
 		add(faults.Kill, output, faults.Before, rankSuspect)
+	case h.Kind == eventpath.RelayHop && !output.IsTwoWay(): // nobody confirms the publish, so it may even arrive after its mark
+		add(faults.Cut, output, faults.Before, rankSuspect)
 	case claim != nil && len(h.Settlement) == 0 && h.Kind == eventpath.RelayHop: // the claim is the mark
 		add(faults.Kill, claim, claim.ProcessedMoment(), rankSuspect)
-	case h.Kind == eventpath.RelayHop && len(h.Settlement) > 0 && !output.IsTwoWay(): // nobody confirms the publish
-		add(faults.Cut, output, faults.Before, rankSuspect)
 	case claim != nil: // the claim may never end
 		add(faults.Kill, claim, claim.ProcessedMoment(), rankLikely)
 	}

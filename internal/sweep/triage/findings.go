@@ -19,8 +19,8 @@ const noFault = "no fault"
 type Findings struct {
 	// TriagedPerRole is how many violations are replayed and shrunk for one property and one faulted role.
 	TriagedPerRole int
-	// SeeksPlainFaults is true if a violation beyond that number is saved too, when its fault is the first plain one.
-	SeeksPlainFaults bool
+	// IsQuick is true if the run has the quick plan.
+	IsQuick bool
 
 	mu                sync.Mutex
 	unknownTrialCount int

@@ -81,17 +81,21 @@ func (f *Findings) ExpectsViolation(s scenario.Scenario, random bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.ContainsFunc(f.propertyNames, func(property string) bool {
-		mayBeSaved := f.SeeksPlainFaults && report.ArePlain(s.AllFaults()) && f.hasOnlyLongFindings(property) // that needs the full waits
+		mayBeSaved := f.IsQuick && report.ArePlain(s.AllFaults()) && f.hasOnlyLongFindings(property) // that needs the full waits
 		return f.isWellKnown(property, s, random) && !mayBeSaved
 	})
 }
 
 // AcceptsShortenedTrial reports whether the result of a trial with shortened waits can be accepted. A pass is always
-// accepted. A violation is accepted if trials with full waits have already shown it for similar faults.
+// accepted. A violation is accepted if trials with full waits have already shown it for similar faults. In a quick run, so
+// is a warning that the run has given already.
 func (f *Findings) AcceptsShortenedTrial(t Trial, random bool) bool {
 	violated := ViolatedProperties(t.Judgement)
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.IsQuick { // it has no silences, whose warnings depend on the wait
+		violated = slices.DeleteFunc(violated, func(property string) bool { return f.isPropertyWarning[property] })
+	}
 	return t.InfraErr == nil && (len(violated) > 0 || t.Judgement.Verdict == properties.Pass) &&
 		!slices.ContainsFunc(violated, func(property string) bool { return !f.isWellKnown(property, t.Scenario, random) })
 }
