@@ -21,9 +21,9 @@ type leftovers struct {
 	// processes map the number to the start time and the command.
 	processes map[int]string
 	// ports map the address to the socket: another program may take a port that was given back.
-	ports    map[string]string
-	folders  []string
-	segments []string
+	ports                 map[string]string
+	folders, clockFolders []string
+	segments              []string
 }
 
 // lookAt takes down what belongs to a run: the descendants of its process, and
@@ -57,7 +57,9 @@ func lookAt(t *testing.T, root int, mark string) leftovers {
 				sockets[strings.Trim(to, "socket:[]")] = true
 			}
 			// The logs of the roles are in the run's folder.
-			if in := runFolder.FindString(to); in != "" && !slices.Contains(l.folders, in) {
+			if in := runFolder.FindString(to); strings.Contains(in, "outboxtest-clock-") {
+				l.clockFolders = append(l.clockFolders, in)
+			} else if in != "" && !slices.Contains(l.folders, in) {
 				l.folders = append(l.folders, in)
 			}
 		}
@@ -96,7 +98,7 @@ func (l leftovers) gone(t *testing.T) {
 		return left
 	})
 	eventually(t, "its folders to be gone", func() (left []string) {
-		for _, folder := range l.folders {
+		for _, folder := range slices.Concat(l.folders, l.clockFolders) {
 			if _, err := os.Lstat(folder); !errors.Is(err, fs.ErrNotExist) {
 				left = append(left, folder)
 			}
