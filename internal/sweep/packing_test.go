@@ -57,7 +57,7 @@ func TestLeadersShareTheOtherCells(t *testing.T) {
 func TestOutagesEndTheirChain(t *testing.T) {
 	r, job := newFakeRun(t, inOrder(answer{}))
 	cells := withLeaders(t, "long short a x", "x")
-	cells[0].Fault.Do, cells[0].Fault.Lasts = faults.Cut, faults.TheRetries
+	cells[0].Fault.Do, cells[0].Fault.Lasts = faults.Cut, faults.TheFirstRetries
 	cells[0].Segment.Faults[0] = cells[0].Fault
 	cells[1].Fault.Do, cells[1].Fault.For = faults.Cut, time.Second
 	visit(t, r, cells)

@@ -13,8 +13,8 @@ import (
 type queue struct {
 	createdAt time.Time
 	wakeUp    wakeUp
-	// runsSuspectsAlone is set before the first item.
-	runsSuspectsAlone bool
+	// holdsBackOthers says after which of the first cells no item begins until that cell has ended. It is set before the first item.
+	holdsBackOthers func(plan.Cell) bool
 
 	mu           sync.Mutex
 	packer       packer
@@ -164,8 +164,9 @@ func (q *queue) nextItem() *workItem {
 		return nil
 	case len(q.runsToRetryAlone) > 0:
 		item.faultFreeRun, q.runsToRetryAlone, item.mustRunAlone = &q.runsToRetryAlone[0], q.runsToRetryAlone[1:], true
-	case len(q.waitingCells) > 0 && q.waitingCells[0].IsSuspect():
-		item.cells, q.waitingCells, item.mustRunAlone = []plan.Cell{q.waitingCells[0]}, q.waitingCells[1:], q.runsSuspectsAlone
+	case len(q.waitingCells) > 0 && q.waitingCells[0].GoesBeforeRecordings():
+		item.cells, q.waitingCells = []plan.Cell{q.waitingCells[0]}, q.waitingCells[1:]
+		item.mustRunAlone = q.holdsBackOthers != nil && q.holdsBackOthers(item.cells[0])
 	case len(q.waitingRuns) > 0 && (q.itemsBeforeRun <= 0 || len(q.waitingCells) == 0):
 		item.faultFreeRun, q.waitingRuns, q.itemsBeforeRun = &q.waitingRuns[0], q.waitingRuns[1:], 1
 		if q.packer.sharesStarts { // the cells of a late recording would need a chain of their own

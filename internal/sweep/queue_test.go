@@ -98,3 +98,20 @@ func TestKindsThatBreakChainsAreVisitedAlone(t *testing.T) {
 		}
 	}
 }
+
+func TestACellThatHoldsBackOthersGoesBeforeTheRecordings(t *testing.T) {
+	for _, holdsBack := range []bool{false, true} {
+		cells := killCells(t, "outage", "b")
+		cells[0].Fault.Lasts = faults.TheRetries
+		q := newQueue(cells, packer{maxChainLength: 32})
+		q.holdsBackOthers = func(plan.Cell) bool { return holdsBack }
+		q.addRuns([]plan.Run{{Name: plan.RunBatch}}, 0)
+		first := q.nextItem()
+		if second := q.nextItem(); len(first.cells) != 1 || (second == nil) != holdsBack {
+			t.Errorf("holds back %t: got %+v and %+v", holdsBack, first, second)
+		}
+		if q.finishItem(first); q.nextItem() == nil {
+			t.Errorf("holds back %t: no item follows", holdsBack)
+		}
+	}
+}

@@ -36,8 +36,7 @@ func (r *Run) Sweep(ctx context.Context) error {
 	if r.hasContestAmongCells() && r.Options.PointFilter == "" {
 		runs = append(runs, r.contestRun())
 	}
-	// Other trials would only prove the same bug side by side. On the real clock, a proof leaves the processors idle.
-	s.queue.runsSuspectsAlone = r.Options.StopAtFirst || r.Options.Quick && r.skipsTime()
+	s.queue.holdsBackOthers = r.holdsBackOthers
 	s.queue.addRuns(runs, cellsFirst)
 	for _, rec := range r.Recorder.passedRecordings() {
 		if err := s.queueCellsOf(ctx, rec); err != nil {
@@ -54,6 +53,15 @@ func (r *Run) Sweep(ctx context.Context) error {
 		return InputErrorf("no cell of the recorded runs matches --faults %v --points '%s'", r.Options.faultKinds(), r.Options.PointFilter)
 	}
 	return nil
+}
+
+// holdsBackOthers reports whether a cell's trial should have the processors, because it may end the run, or because other trials would
+// only prove the same bug beside it. On the real clock, a proof leaves the processors idle.
+func (r *Run) holdsBackOthers(c plan.Cell) bool {
+	if r.Options.Quick && r.skipsTime() {
+		return c.IsSuspect() || r.Options.StopAtFirst && c.IsLongBrokerOutage()
+	}
+	return c.IsSuspect() && r.Options.StopAtFirst
 }
 
 // recordAndQueueCells executes a fault-free run, and queues its cells if it passes.

@@ -17,7 +17,7 @@ func (r *parsedRun) shareStarts(cells []Cell) {
 	for i := range cells {
 		c := &cells[i]
 		// The long outage is the longest cell and often fails. At the end of a chain it would begin last, and then run twice.
-		if c.MayLeadChain = c.OutageTime() == 0 && !c.IsSuspect(); c.CatalogueRowName != "" && c.Fault.Lasts != faults.TheRetries {
+		if c.MayLeadChain = c.OutageTime() == 0 && !c.GoesBeforeRecordings(); c.CatalogueRowName != "" && c.Fault.Lasts != faults.TheRetries {
 			c.Segment = r.segmentOfTimedCell(*c)
 		}
 	}

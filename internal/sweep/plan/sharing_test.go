@@ -3,6 +3,7 @@ package plan_test
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -20,7 +21,10 @@ func TestSharedStartsKeepTheCellsAndMakeValidChains(t *testing.T) {
 			recordings, o := target.recordings(t), target.options()
 			o.Quick, o.SharesStarts = true, true
 			shared := plan.New(recordings, o).Cells
-			if !reflect.DeepEqual(plan.WithoutChains(shared...), plan.WithoutChains(quickCells(t, target, recordings)...)) {
+			byName := func(cells []plan.Cell) []plan.Cell {
+				return slices.SortedFunc(slices.Values(plan.WithoutChains(cells...)), func(a, b plan.Cell) int { return strings.Compare(a.String(), b.String()) })
+			}
+			if !reflect.DeepEqual(byName(shared), byName(quickCells(t, target, recordings))) {
 				t.Fatal("the cells depend on the cost of a start")
 			}
 			followers := slices.DeleteFunc(slices.Clone(shared), func(c plan.Cell) bool { return c.Segment == nil })

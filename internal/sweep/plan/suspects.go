@@ -14,6 +14,15 @@ import (
 // IsSuspect reports whether the fault-free run lets us expect the cell to fail.
 func (c Cell) IsSuspect() bool { return c.Rank == rankSuspect }
 
+// IsLongBrokerOutage reports whether the cell looks for a relay that gives up. That is a common bug of which a fault-free run shows
+// nothing, and its trial is the longest.
+func (c Cell) IsLongBrokerOutage() bool {
+	return c.Fault.Lasts == faults.TheRetries && !c.Fault.Target().Is(faults.Consumer)
+}
+
+// GoesBeforeRecordings reports whether the cell is likelier to show a bug than the other fault-free runs are.
+func (c Cell) GoesBeforeRecordings() bool { return c.Rank <= rankLikely || c.IsLongBrokerOutage() }
+
 // withSuspectsFirst puts the cells of the stepwise run's suspects before all others. A whole sweep begins with the kills between two
 // servers anyway, so it only gets the kill between the two commits of a request.
 func withSuspectsFirst(cells []Cell, run *parsedRun, o Options) []Cell {
@@ -102,7 +111,13 @@ func takeFirstCells(cells []Cell, o Options) (first, rest []Cell) {
 			takeOne(isAlike)
 		}
 	}
-	for takeOne(func(c Cell) bool { return c.Rank == rankLikely || o.Quick && isFailedFirstPublish(c) }) {
+	for takeOne(func(c Cell) bool { return c.Rank == rankLikely }) {
+	}
+	if o.Quick && !o.SharesStarts { // otherwise it leads a long chain
+		takeOne(isFailedFirstPublish)
+	}
+	if o.Quick {
+		takeOne(Cell.IsLongBrokerOutage)
 	}
 	return first, rest
 }
