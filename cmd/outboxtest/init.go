@@ -247,7 +247,10 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 	o.Quick, o.StopAtFirst = true, true // the proof of each further violation may take minutes, and the verdict is known
 	session.Of(session.Handle(*s)).UseSchemaByApp(target, found.SchemaByApp)
 	run := runCommand{app: c.app}
-	verdict, err := run.runAndReport(ctx, target, o, func(use func(*harness.Session) error) error { return use(s) })
+	verdict, err := run.runAndReport(ctx, target, o, func(use func(*harness.Session) error) error {
+		defer c.app.progressMeter.ClearStatusLine()
+		return use(s)
+	})
 	if err == nil {
 		when := "for every pull request: "
 		if verdict != properties.Pass {
