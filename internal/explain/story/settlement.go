@@ -49,7 +49,7 @@ func (c settlementChecks) causeRules() []causeRule {
 		{once, when(c.usedUpDeliveries), Cause{deliveriesRunOut, "The deliveries of the message end, although the consumer has never acknowledged it.",
 			"Raise the limit on deliveries, such as delivery-limit, max_deliver or maxReceiveCount, and pause between attempts."}},
 		{once, when(c.leftUnsettled), Cause{leftUnsettled, "After a failure the consumer neither tries the message again nor returns it to its queue.",
-			"Catch every error of the handler. Then requeue the message, seek back to it, or exit the process."}},
+			"Catch every error of the handler. Then requeue the message, seek back to it, or exit the process. The pending entries of a stream must be claimed, as with XAUTOCLAIM."}},
 	})
 }
 
