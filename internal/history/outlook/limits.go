@@ -115,15 +115,8 @@ const (
 	maxSkip = 2 * time.Second
 	// maxLateSkip is the longest step after those minutes. Each step runs a poll, and thousands more would show nothing new.
 	maxLateSkip = 30 * time.Second
-	// maxIdleSkip is the longest step after minIdlePolls, each in a step of its own. Those are more steps than the long outage has, so a
-	// backoff that sleeps in slices beside the polls has ended by then.
-	maxIdleSkip, minIdlePolls = longestPoll / 2, 256
-	// quietAtIdleProbe is how long ago a time probe seems if it has caused no work. The role still gets several steps before the next one.
-	quietAtIdleProbe = 3 * minQuietBeforeSkip
-	// MaxWorkAfterSkip limits the real time for which a trial lets the target do what one step has made due.
-	MaxWorkAfterSkip = maxLateSkip
-	// maxTimeBetweenSkips is the real time without a step after which the clock counts as real.
-	maxTimeBetweenSkips = MaxWorkAfterSkip + connectTime
+	// maxTimeBetweenSkips is the real time without a step after which the clock counts as real. It is longer than any counted step.
+	maxTimeBetweenSkips = maxLateSkip + connectTime
 	// minSteps gives the periodic jobs some runs while a probe or an elapse lets time pass. If a connection allows only short steps,
 	// a trial can afford maxSlowSteps that wait for a server, or maxQuickSteps that do not.
 	minSteps, maxSlowSteps, maxQuickSteps = 2, 50, 500
