@@ -20,31 +20,18 @@ func (w *world) skipBetween(n int, step time.Duration, exchanges ...history.Wire
 	}
 }
 
-func TestOnlyIdlePollsAfterAnOutageAllowLongSteps(t *testing.T) {
-	idle := history.Wire{Link: relayToPostgres, Label: "select outbox idle"}
-	for name, c := range map[string]struct {
-		exchanges  []history.Wire
-		steps      int
-		isStillCut bool
-		want       time.Duration
-	}{
-		"idle polls":           {[]history.Wire{idle}, minIdlePolls, false, maxIdleSkip},
-		"too few of them":      {[]history.Wire{idle}, minIdlePolls / 2, false, maxLateSkip},
-		"the outage goes on":   {[]history.Wire{idle}, minIdlePolls, true, maxLateSkip},
-		"the backoff is over":  {[]history.Wire{idle}, 3 * minIdlePolls, false, maxLateSkip},
-		"the relay sleeps":     {nil, minIdlePolls, false, maxLateSkip},
-		"the relay tries":      {[]history.Wire{idle, {Link: "relay.0/broker", Label: "connect"}}, minIdlePolls, false, maxLateSkip},
-		"the relay finds rows": {[]history.Wire{idle, {Link: relayToPostgres, Label: "select outbox", Rows: 1}}, minIdlePolls, false, maxLateSkip},
-	} {
-		w := owingAnEvent(t, unstated(), 1)
-		w.fault(history.FaultFired, faults.Cut, "relay.0/broker", 0)
-		if w.now += faults.MaxOutageForRetries; !c.isStillCut {
-			w.fault(history.FaultHealed, faults.Cut, "relay.0/broker", 0)
-		}
-		w.skipBetween(c.steps, 10*time.Second, c.exchanges...)
-		if got := w.fold.Pace().NextSkip(w.now); got != c.want {
-			t.Errorf("%s: the step is %v, want %v", name, got, c.want)
-		}
+// With steps of five minutes, a relay that requeued its failed rows at every 600th poll seemed to lose them.
+func TestARelayPollsHundredsOfTimesAfterTheLongOutage(t *testing.T) {
+	w := owingAnEvent(t, unstated(), 1)
+	w.fault(history.FaultFired, faults.Cut, "relay.0/broker", 0)
+	w.now += faults.MaxOutageForRetries
+	w.fault(history.FaultHealed, faults.Cut, "relay.0/broker", 0)
+	polls := 0
+	for end := w.now + outageBackoffFactor*faults.MaxOutageForRetries; w.now < end; polls++ {
+		w.skipBetween(1, w.fold.Pace().NextSkip(w.now), history.Wire{Link: relayToPostgres, Label: "select outbox idle"})
+	}
+	if polls < 380 {
+		t.Errorf("the relay polled %d times", polls)
 	}
 }
 

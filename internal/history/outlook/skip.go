@@ -40,8 +40,7 @@ func (c *clock) isSkipping(now time.Duration) bool {
 func (p Pace) NextSkip(now time.Duration) time.Duration {
 	// The short steps at first give a sender all its attempts in an outage, and a backoff that sleeps in slices enough of them.
 	step := p.longestSkip(now)
-	usual := min(step, max(maxSkip, step-LongestRealWait/quietTimePerStep), maxLateSkip)
-	return max(usual, p.skipOverIdlePolls(now, step))
+	return min(step, max(maxSkip, step-LongestRealWait/quietTimePerStep), maxLateSkip)
 }
 
 const quietTimePerStep = 4

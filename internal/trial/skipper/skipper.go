@@ -110,7 +110,7 @@ func (s *Skipper) stepIfIdle(ctx context.Context, step time.Duration) (bool, err
 	if err := s.step(ctx, history.ClockSkip{By: step}); err != nil {
 		return true, err
 	}
-	return true, s.awaitIdleAgain(ctx, min(step, outlook.MaxWorkAfterSkip))
+	return true, s.awaitIdleAgain(ctx, step)
 }
 
 // SkipWhileBusy takes one step although the target is at work, if the outlook allows that and no other step has come for a
