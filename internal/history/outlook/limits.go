@@ -113,8 +113,10 @@ const (
 	minQuietBeforeSkip = stepTimeDuringFault + 20*time.Millisecond
 	// maxSkip is the longest step for some minutes. A longer one would make a client miss the heartbeats and the polls that it owes.
 	maxSkip = 2 * time.Second
-	// maxLateSkip is the longest step after those minutes. Each step runs one poll, and a sweeper may run only at every 600th.
+	// maxLateSkip is the longest step after those minutes. Each step runs one poll.
 	maxLateSkip = 30 * time.Second
+	// pollsAfterOutage is how many polls a relay gets after the long outage, before its event counts as overdue.
+	pollsAfterOutage = 1000
 	// quietAtIdleProbe is how long ago a time probe seems if it has caused no work. The role still gets several steps before the next one.
 	quietAtIdleProbe = 3 * minQuietBeforeSkip
 	// maxTimeBetweenSkips is the real time without a step after which the clock counts as real. It is longer than any counted step.

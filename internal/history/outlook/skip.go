@@ -40,7 +40,22 @@ func (c *clock) isSkipping(now time.Duration) bool {
 func (p Pace) NextSkip(now time.Duration) time.Duration {
 	// The short steps at first give a sender all its attempts in an outage, and a backoff that sleeps in slices enough of them.
 	step := p.longestSkip(now)
+	if p.isRelayOwedPolls(now) {
+		return min(step, maxSkip)
+	}
 	return min(step, max(maxSkip, step-LongestRealWait/quietTimePerStep), maxLateSkip)
+}
+
+// isRelayOwedPolls reports whether the rest of the wait after an outage is needed for [pollsAfterOutage]. A long step gives a loop only
+// one poll, and its sweeper may count them. The short steps come last, so that they cost a relay with a backoff nothing.
+func (p Pace) isRelayOwedPolls(now time.Duration) bool {
+	f := p.fold
+	if len(f.ledgers.events.missing) == 0 || len(f.health.firedAtByActiveFault) > 0 || f.Limits.Recheck {
+		return false
+	}
+	since := f.health.undisturbedSince(now, f.Limits.DryRun)
+	made, timeLeft := f.relays.polls.countSince(since), since+outageBackoffFactor*f.health.longestOutage-now
+	return made > 0 && timeLeft > 0 && timeLeft < time.Duration(pollsAfterOutage-made)*maxSkip+maxLateSkip
 }
 
 const quietTimePerStep = 4

@@ -42,6 +42,26 @@ func TestTheClockSkipsOnlyWhileNothingRealIsAwaited(t *testing.T) {
 	}
 }
 
+func TestARelayThatOwesAnEventGetsItsPollsAfterTheLongOutage(t *testing.T) {
+	for _, isOwing := range []bool{true, false} {
+		w := newWorld(t, stated())
+		if w.place("o1"); !isOwing {
+			w.deliver("o1")
+		}
+		w.fault(history.FaultFired, faults.Cut, "relay.0/broker", 0)
+		w.now += faults.MaxOutageForRetries
+		w.fault(history.FaultHealed, faults.Cut, "relay.0/broker", 0)
+		polls := 0
+		for end := w.now + outageBackoffFactor*faults.MaxOutageForRetries; w.now < end; polls++ {
+			w.now += max(time.Second, w.fold.Pace().NextSkip(w.now))
+			w.exchange(history.Wire{Link: "relay.0/postgres", Label: "select outbox"})
+		}
+		if polls >= pollsAfterOutage != isOwing || polls > 1100 {
+			t.Errorf("the relay owes an event: %t; it gets %d polls", isOwing, polls)
+		}
+	}
+}
+
 // A long step would end the wait for a relay's next duplicate while the relay sleeps between two of them.
 func TestADuplicateKeepsTheStepsShort(t *testing.T) {
 	for isDuplicate, want := range map[bool]time.Duration{true: 250 * time.Millisecond, false: maxSkip} {
