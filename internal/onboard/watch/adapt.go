@@ -48,6 +48,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	if f.sharesSubscription && in.triedConsumer != "" { // it competes with another process, which no setting changes
 		return "", nil
 	}
+	if f.blurredGuest != "" {
+		return in.watchGuestAgain(), nil
+	}
 	if f.hasRelayFinished {
 		in.assumePeriod()
 		return "The relay has exited with status 0, so outboxtest runs it as a scheduler would.", nil

@@ -70,6 +70,15 @@ func (w *watcher) noteGuests(seen infer.Seen) {
 	}
 }
 
+// watchGuestAgain changes no setting, because chance decides whether a delivery overtakes the answer to its publish.
+func (in *Init) watchGuestAgain() (why string) {
+	const maxStarts = 3
+	if in.blurredStarts++; in.blurredStarts >= maxStarts {
+		return ""
+	}
+	return "The consumer and the relay worked at the same time. Another start may show them apart."
+}
+
 // withoutCallsOfGuest takes the further messages of a process.
 func (w *watcher) withoutCallsOfGuest(host faults.Role, list []infer.FurtherMessage) []infer.FurtherMessage {
 	calls := w.live.CallsOf(faults.Role(manifest.ConsumerIn(w.Target.Manifest, string(host)).Key))

@@ -52,9 +52,11 @@ type Init struct {
 	requests          []GivenRequest
 	survey            SurveyOptions
 	createsTopicsLate bool
-	rebuilds          []rebuild
-	hasRebuildFailed  bool
-	untriedSchemas    []hints.Schema
+	// blurredStarts counts the starts that could not tell a guest's work from the relay's.
+	blurredStarts    int
+	rebuilds         []rebuild
+	hasRebuildFailed bool
+	untriedSchemas   []hints.Schema
 	// untriedSchemasByConsumer has an entry once a consumer has lacked its tables.
 	untriedSchemasByConsumer       map[string][]hints.Schema
 	leftOutMigrations              []string

@@ -1,0 +1,17 @@
+package watch
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+)
+
+func TestABlurredGuestIsWatchedAgainWithTheSameSettings(t *testing.T) {
+	in, found := preparedInit(t, true, nil), Findings{Failure: &diagnosis.Failure{Step: diagnosis.Applied}, blurredGuest: "consumer"}
+	for start, want := range []bool{true, true, false} {
+		if why, err := in.adapt(t.Context(), &found); err != nil || strings.Contains(why, "at the same time") != want {
+			t.Errorf("after start %d the reason is %q (%v)", start+1, why, err)
+		}
+	}
+}
