@@ -50,7 +50,7 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 		switch c := item.cells[i]; {
 		case err != nil, s.settleIfProven(ctx, w, chain, i, c), !s.needsTrial(c):
 		case n == 0:
-			err = s.runBlamedCell(ctx, w, chain, c)
+			err = s.runBlamedCell(ctx, w, chain, i, c)
 		default:
 			s.queue.insert(0, plan.WithoutChains(c)...)
 		}
@@ -84,8 +84,8 @@ func (s *scheduler) settleIfProven(ctx context.Context, w Worker, chain chainRes
 	return true
 }
 
-// runBlamedCell executes a cell alone. That is also a replay of the chain's violations.
-func (s *scheduler) runBlamedCell(ctx context.Context, w Worker, chain chainResult, c plan.Cell) error {
+// runBlamedCell executes a cell alone. That is also a replay of its violations in the chain.
+func (s *scheduler) runBlamedCell(ctx context.Context, w Worker, chain chainResult, index int, c plan.Cell) error {
 	if !chain.hasPassed {
 		s.queue.countChainFailure(c)
 	}
@@ -97,7 +97,7 @@ func (s *scheduler) runBlamedCell(ctx context.Context, w Worker, chain chainResu
 	if err != nil {
 		return fmt.Errorf("%s: %w", c, err)
 	}
-	t.Replays = triage.Replay{Properties: triage.ViolatedProperties(chain.Judgement), Took: time.Since(begin)}
+	t.Replays = triage.Replay{Properties: triage.ViolatedProperties(chain.withViolationsOf(index).Judgement), Took: time.Since(begin)}
 	return s.finishCell(ctx, w, c, t)
 }
 
@@ -120,22 +120,22 @@ func (s *scheduler) settleCellsOfChain(chain chainResult, cells, unvisited []pla
 		blamed, unvisited = []int{0}, unvisited[1:]
 	}
 	requeue := append(s.creditCells(chain, cells, passed, blamed), unvisited...)
-	var suspects []plan.Cell
+	var inDoubt []plan.Cell
 	for _, i := range blamed {
-		suspects = append(suspects, cells[i])
+		inDoubt = append(inDoubt, cells[i])
 	}
 	if len(blamed) == 0 && !chain.hasPassed {
 		requeue = plan.WithoutChains(requeue...)
-		suspects = requeue
+		inDoubt = requeue
 	}
 	if chain.Judgement.Verdict == properties.UnknownResult {
 		s.withLock(func() {
-			for _, c := range suspects {
+			for _, c := range inDoubt {
 				s.unknownReasonByCell[c.String()] = chainName(c) + ": " + strings.Join(chain.UnknownReasons(), "; ")
 			}
 		})
 	}
-	s.progress.countAsOpen(slices.Concat(requeue, suspects))
+	s.progress.countAsOpen(slices.Concat(requeue, inDoubt))
 	s.queue.insert(0, requeue...)
 	return blamed
 }

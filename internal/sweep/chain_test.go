@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -71,6 +72,18 @@ func TestAnUnknownChainOutlastsTheBudget(t *testing.T) {
 		if why := r.Findings.Result("").Why; len(why) != map[time.Duration]int{time.Second: 1}[budget] {
 			t.Errorf("with a budget of %v the reasons are %v", budget, why)
 		}
+	}
+}
+
+// The beginning of a chain is judged without its final readings.
+func TestADoubtAtTheEndOfAChainCreditsNoCell(t *testing.T) {
+	passes := func([]properties.Event) properties.Judgement { return properties.Judgement{Verdict: properties.Pass} }
+	for drained, want := range map[int][]int{4: {0, 1}, 5: nil} {
+		chain := chainResult{cellIndexBySegment: []int{0, 1, 2, 3}}
+		chain.Scenario.Segments, chain.DrainedSegmentCount = make([]scenario.Segment, 4), drained
+		chain.Judgement.Verdict = properties.UnknownResult
+		passed, _ := chain.sortCells(passes, func(string) bool { return false })
+		wantEqual(t, "the passed cells", passed, want...)
 	}
 }
 

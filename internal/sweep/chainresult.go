@@ -3,6 +3,7 @@ package sweep
 import (
 	"slices"
 	"sort"
+	"sync"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -32,7 +33,7 @@ const noCell = -1
 func (c chainResult) blamedCell(judge judge) int {
 	whole, cells := c, c.cellIndexBySegment
 	if c.hasLeader {
-		c.Scenario.Segments, c.DrainedSegmentCount, cells = c.Scenario.All(), c.DrainedSegmentCount+1, append([]int{0}, cells...)
+		c.Scenario.Segments, c.DrainedSegmentCount, cells = c.Scenario.All(), c.DrainedSegmentCount+1, c.cellOfEachSegment()
 	}
 	if cell, found := BlamedCell(c.Trial, cells); found {
 		return cell
@@ -93,6 +94,9 @@ func (c chainResult) withViolationsOf(cell int) triage.Trial {
 // sortCells returns the cells that have a verdict, although the whole chain has not passed. The segment after a cell must pass too,
 // because damage may show only at the next order.
 func (c chainResult) sortCells(judge judge, hasSeen func(property string) bool) (passed, failed []int) {
+	if c.Judgement.Verdict == properties.UnknownResult && c.DrainedSegmentCount > len(c.Scenario.Segments) {
+		return nil, nil // the doubt comes from the final readings, and may be about any cell
+	}
 	count, hasFailed := c.countJudgedSegments(judge, hasSeen)
 	if count < 2 || c.InfraErr != nil || !c.hasNoOtherFailure(c.firstSegments(count, judge).Judgement, hasFailed) {
 		return nil, nil
@@ -117,12 +121,16 @@ func (c chainResult) countJudgedSegments(judge judge, hasSeen func(property stri
 	if c.Judgement.Verdict == properties.Fail && len(c.UnknownReasons()) == 0 {
 		count = min(c.DrainedSegmentCount, len(segments))
 	}
+	judgementUpTo := make([]func() properties.Judgement, len(segments))
+	for at := range segments {
+		judgementUpTo[at] = sync.OnceValue(func() properties.Judgement { return c.firstSegments(at+1, judge).Judgement })
+	}
 	for _, p := range c.Judgement.Results {
 		if !p.Claimed && (!p.Warning || hasSeen(p.Property)) {
 			continue
 		}
 		for _, v := range p.Violations {
-			if at := triage.SegmentOf(segments, v.Order); at >= 0 && at < count && c.showsSurplusBy(at, p.Property, v, judge) {
+			if at := triage.SegmentOf(segments, v.Order); at >= 0 && at < count && isSurplusIn(judgementUpTo[at], p.Property, v) {
 				hasFailed[at] = true
 			} else {
 				count = min(count, at)
@@ -132,12 +140,12 @@ func (c chainResult) countJudgedSegments(judge judge, hasSeen func(property stri
 	return count, hasFailed
 }
 
-// showsSurplusBy reports whether the violation is an effect or an event too many, and has happened by the end of a segment.
-func (c chainResult) showsSurplusBy(segment int, property string, v properties.Violation, judge judge) bool {
+// isSurplusIn reports whether the violation is an effect or an event too many, which an earlier judgement has too.
+func isSurplusIn(earlier func() properties.Judgement, property string, v properties.Violation) bool {
 	if v.Outcome != "" || property != properties.AppliedOnce && property != properties.NoGhostEvent {
 		return false
 	}
-	early, _ := triage.ViolationOf(c.firstSegments(segment+1, judge).Judgement, property, v.Order)
+	early, _ := triage.ViolationOf(earlier(), property, v.Order)
 	return early.Order == v.Order && early.Consumer == v.Consumer
 }
 

@@ -134,7 +134,7 @@ func (w Worker) newTriager() *triage.Triager {
 	if shouldGiveUp := w.shouldGiveUp; shouldGiveUp != nil {
 		w.shouldGiveUp = func(bool) bool { return shouldGiveUp(false) }
 	}
-	return &triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, IsQuick: o.Quick, Log: o.Log,
+	return &triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, Log: o.Log,
 		SkipsShrinking: o.SkipShrinking, Secrets: o.Secrets,
 		OnFinding: w.run.progress.reportFinding, ReplayFlags: o.ReplayFlags}
 }

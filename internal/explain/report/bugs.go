@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
@@ -99,6 +100,14 @@ func (f Finding) causeName() string {
 	return f.Story.Cause.Name
 }
 
+// MayShareRoot reports whether [Bugs] could group two violations, of which only the sighting and the order are known yet.
+func MayShareRoot(a, b Violation) bool {
+	asFinding := func(v Violation) Finding {
+		return Finding{Violation: Violation{Fault: v.Sighting.Fault, Outcome: v.Sighting.Outcome, Order: v.Order, Story: &story.Story{Cause: &story.Cause{Name: v.Sighting.Cause}}}}
+	}
+	return areRelatedCauses(a.Sighting.Cause, b.Sighting.Cause) && asFinding(a).sharesRootWith(asFinding(b))
+}
+
 // sharesRootWith reports whether the two violations look alike, and nothing shows that they lie in different code.
 func (f Finding) sharesRootWith(other Finding) bool {
 	switch {
@@ -111,7 +120,7 @@ func (f Finding) sharesRootWith(other Finding) bool {
 	case slices.Contains(causesInRequests(), f.causeName()) && f.operation() != other.operation():
 		return false
 	}
-	return AreRelatedCauses(f.causeName(), other.causeName())
+	return areRelatedCauses(f.causeName(), other.causeName())
 }
 
 // isOtherViewOf reports whether two properties object to what one fault did to one order.
@@ -187,8 +196,8 @@ func relatedCauses() [][]string {
 	}
 }
 
-// AreRelatedCauses reports whether one bug may show by both causes.
-func AreRelatedCauses(a, b string) bool {
+// areRelatedCauses reports whether one bug may show by both causes.
+func areRelatedCauses(a, b string) bool {
 	return a == b || slices.ContainsFunc(relatedCauses(), func(group []string) bool { return slices.Contains(group, a) && slices.Contains(group, b) })
 }
 
@@ -202,7 +211,7 @@ func causesInRequests() []string {
 func (b Bug) explains(property string, s Sighting) bool {
 	seen := Finding{Violation: Violation{Fault: s.Fault, Outcome: s.Outcome}}
 	return slices.ContainsFunc(b.findings(), func(f Finding) bool {
-		isAlike := AreRelatedCauses(f.causeName(), s.Cause) && !f.hitsOtherCodeThan(seen)
+		isAlike := areRelatedCauses(f.causeName(), s.Cause) && !f.hitsOtherCodeThan(seen)
 		return f.Property.Name == property && (f.Sighting == s || isAlike)
 	})
 }

@@ -13,7 +13,7 @@ func (tr *Triager) AnnounceEarly(chain Trial) {
 	for _, p := range chain.Judgement.Results {
 		isFirst := false
 		f.withLock(func() {
-			if isFirst = p.Claimed && len(p.Violations) > 0 && len(f.faultsAndCausesByProperty[p.Property]) == 0 && !f.isAnnouncedEarly[p.Property]; isFirst {
+			if isFirst = p.Claimed && len(p.Violations) > 0 && !f.hasSighting(p.Property) && !f.isAnnouncedEarly[p.Property]; isFirst {
 				f.isAnnouncedEarly[p.Property] = true
 			}
 		})

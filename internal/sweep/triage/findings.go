@@ -19,7 +19,7 @@ const noFault = "no fault"
 type Findings struct {
 	// TriagedPerRole is how many violations are replayed and shrunk for one property and one faulted role.
 	TriagedPerRole int
-	// IsQuick is true if the run has the quick plan.
+	// IsQuick is true if the run has the quick plan, whose user waits for the verdict.
 	IsQuick bool
 
 	mu                sync.Mutex
@@ -30,7 +30,7 @@ type Findings struct {
 	firstConfirmedFinding *finding
 	violationBySignature  map[string]*report.Violation // the key is the property's name and [faultSignature]
 
-	latestViolationByCause map[string]*report.Violation // the key is the property's name and the cause
+	proofs []proof
 	// isAnnouncedEarly is true for a property whose next finding the user has already been told of.
 	isAnnouncedEarly map[string]bool
 	share            timeShare
@@ -93,7 +93,7 @@ func (x *finding) compare(other *finding) int {
 // NewFindings returns an empty collection.
 func NewFindings() *Findings {
 	return &Findings{TriagedPerRole: maxTriagedPerRole, isPropertyClaimed: map[string]bool{}, isPropertyWarning: map[string]bool{}, verdictByProperty: map[string]properties.Verdict{}, reasonsByProperty: map[string]*Reasons{},
-		latestViolationByCause: map[string]*report.Violation{}, isAnnouncedEarly: map[string]bool{}, share: timeShare{runBeganAt: time.Now()},
+		isAnnouncedEarly: map[string]bool{}, share: timeShare{runBeganAt: time.Now()},
 		violationBySignature: map[string]*report.Violation{}, untriagedByProperty: map[string][]untriagedViolation{}, faultsAndCausesByProperty: map[string][]report.Seen{}}
 }
 

@@ -9,28 +9,30 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A quick run proves each cause once. It looks at a further violation only if that gives the user a simpler file to keep.
+// A quick run proves each bug once. It looks at a further violation only if that gives the user a simpler file to keep.
 
-// isCauseCovered reports whether a violation with this cause has been reproduced, or is being replayed. The caller holds the lock.
-func (f *Findings) isCauseCovered(property, cause string) bool {
-	v := f.latestViolationByCause[property+" "+cause]
-	return v != nil && (v.Reproduced.Failed > 0 || v.Reproduced.Runs == 0)
+// proof is a violation that has got a report entry.
+type proof struct {
+	property string
+	// seen is the violation as it was first seen. Shrinking changes the entry.
+	seen  report.Violation
+	entry *report.Violation
 }
 
-// isBugCovered also accepts a cause that the report takes for the same bug. The caller holds the lock.
-func (f *Findings) isBugCovered(property, cause string) bool {
-	return slices.ContainsFunc(f.faultsAndCausesByProperty[property], func(s report.Seen) bool {
-		return report.AreRelatedCauses(s.Cause, cause) && f.isCauseCovered(property, s.Cause)
+// proofsOf returns the violations of the same bug that have been reproduced, or are being replayed. The caller holds the lock.
+func (f *Findings) proofsOf(property string, seen report.Violation) []proof {
+	return slices.DeleteFunc(slices.Clone(f.proofs), func(p proof) bool {
+		isRefuted := p.entry.Reproduced.Runs > 0 && p.entry.Reproduced.Failed == 0
+		return p.property != property || isRefuted || !report.MayShareRoot(p.seen, seen)
 	})
 }
 
-// isSimplerThanSaved reports whether the scenario is the first plain one for a cause that fails the run. The caller holds the lock.
-func (f *Findings) isSimplerThanSaved(property, cause string, s scenario.Scenario) bool {
-	v := f.latestViolationByCause[property+" "+cause]
-	if v == nil || cause == "" || !f.isPropertyClaimed[property] {
-		return false
-	}
-	return !report.HasPlainFault(*v) && report.ArePlain(s.AllFaults())
+// isAnyAsSimple reports whether one of the proofs gives the user as good a file as the scenario would. The caller holds the lock.
+func (f *Findings) isAnyAsSimple(proofs []proof, s scenario.Scenario) bool {
+	return slices.ContainsFunc(proofs, func(p proof) bool {
+		isWorthSimplifying := p.seen.Sighting.Cause != "" && f.isPropertyClaimed[p.property] && !report.HasPlainFault(*p.entry)
+		return !isWorthSimplifying || !report.ArePlain(s.AllFaults())
+	})
 }
 
 // hasOnlyLongFindings reports whether the property's saved scenarios need more than one plain fault. The caller holds the lock.
@@ -40,13 +42,13 @@ func (f *Findings) hasOnlyLongFindings(property string) bool {
 
 // ShowsNewCause reports whether a trial of a quick run seems to show another bug. The suspect that came first must not hide that one.
 func (tr *Triager) ShowsNewCause(ctx context.Context, t Trial) bool {
-	return tr.IsQuick && slices.ContainsFunc(t.Judgement.Results, func(p properties.Result) (isNew bool) {
+	return tr.Findings.IsQuick && slices.ContainsFunc(t.Judgement.Results, func(p properties.Result) (isNew bool) {
 		if !p.Claimed || len(p.Violations) == 0 {
 			return false
 		}
 		explained, err := explain(ctx, t, p.Property, p.Violations[0])
-		if cause := explained.sightingIn(t).Cause; err == nil && cause != "" {
-			tr.Findings.withLock(func() { isNew = !tr.Findings.isBugCovered(p.Property, cause) })
+		if seen := explained.seenIn(t); err == nil && seen.Sighting.Cause != "" {
+			tr.Findings.withLock(func() { isNew = len(tr.Findings.proofsOf(p.Property, seen)) == 0 })
 		}
 		return isNew
 	})
@@ -54,24 +56,28 @@ func (tr *Triager) ShowsNewCause(ctx context.Context, t Trial) bool {
 
 // HasSeen reports whether a trial has violated the property.
 func (f *Findings) HasSeen(property string) (isSeen bool) {
-	f.withLock(func() { isSeen = len(f.faultsAndCausesByProperty[property]) > 0 })
+	f.withLock(func() { isSeen = f.hasSighting(property) })
 	return isSeen
+}
+
+func (f *Findings) hasSighting(property string) bool {
+	return len(f.faultsAndCausesByProperty[property]) > 0
 }
 
 // AddIfProven lists the violations of one cell in a chain, if all their causes are covered. Otherwise it adds nothing.
 func (tr *Triager) AddIfProven(ctx context.Context, chain Trial, cell scenario.Scenario) bool {
-	if !tr.IsQuick || chain.TargetMisbehaved || chain.Judgement.Verdict == properties.UnknownResult {
+	if !tr.Findings.IsQuick || chain.TargetMisbehaved || chain.Judgement.Verdict == properties.UnknownResult {
 		return false
 	}
 	f, sightingsByProperty := tr.Findings, map[string][]report.Sighting{}
 	for _, p := range chain.Judgement.Results {
 		for _, v := range violationsWorthExplaining(chain, p.Violations) {
 			explained, err := explain(ctx, chain, p.Property, v)
-			sighting := explained.sightingIn(chain)
-			if err != nil || !f.isProven(p.Property, sighting.Cause, cell) {
+			seen := explained.seenIn(chain)
+			if err != nil || !f.isProven(p.Property, seen, cell) {
 				return false
 			}
-			sightingsByProperty[p.Property] = append(sightingsByProperty[p.Property], sighting)
+			sightingsByProperty[p.Property] = append(sightingsByProperty[p.Property], seen.Sighting)
 		}
 	}
 	f.mu.Lock()
@@ -85,8 +91,8 @@ func (tr *Triager) AddIfProven(ctx context.Context, chain Trial, cell scenario.S
 	return len(sightingsByProperty) > 0
 }
 
-func (f *Findings) isProven(property, cause string, cell scenario.Scenario) bool {
+func (f *Findings) isProven(property string, seen report.Violation, cell scenario.Scenario) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.isBugCovered(property, cause) && !f.isSimplerThanSaved(property, cause, cell)
+	return f.isAnyAsSimple(f.proofsOf(property, seen), cell)
 }

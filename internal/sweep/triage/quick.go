@@ -40,7 +40,7 @@ func (f *Findings) hasTimeFor(x *finding, trials int) (fits bool) {
 // deadlineWithinShare returns the deadline, or the end of a quick run's share if that comes first.
 func (tr *Triager) deadlineWithinShare(deadline time.Time) time.Time {
 	tr.Findings.withLock(func() {
-		if end := time.Now().Add(tr.Findings.share.left()); tr.IsQuick && end.Before(deadline) {
+		if end := time.Now().Add(tr.Findings.share.left()); tr.Findings.IsQuick && end.Before(deadline) {
 			deadline = end
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // slowExecutor takes a fixed virtual time for each trial.
@@ -31,7 +32,7 @@ func triageQuickly(t *testing.T, text string, trialTime time.Duration, loses fun
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		tr, e := newTestTriager(t), slowExecutor{&fakeExecutor{loses: loses, logs: t.TempDir()}, trialTime}
-		tr.Executor, tr.IsQuick = e, true
+		tr.Executor, tr.Findings.IsQuick = e, true
 		if err := tr.AddTrial(t.Context(), e.trialOf(parse(t, text), true), "stepwise"); err != nil {
 			t.Fatal(err)
 		}
@@ -72,9 +73,9 @@ func TestAQuickRunReplaysOneOrderOfALargeRunOfOperations(t *testing.T) {
 
 func TestAQuickRunExaminesOneViolationForEachCause(t *testing.T) {
 	tr := newTestTriager(t)
-	tr.IsQuick = true
+	tr.Findings.IsQuick = true
 	isNew := func(label, cause string) *report.Violation {
-		return tr.reportEntryIfNewViolation("no-lost-event", cause, lost(t, `relay.0/postgres "`+label+`" #1 before`))
+		return tr.reportEntryIfNewViolation("no-lost-event", report.Violation{Sighting: report.Sighting{Cause: cause}}, lost(t, `relay.0/postgres "`+label+`" #1 before`))
 	}
 	first := isNew("a", "marked-early")
 	if first == nil || isNew("b", "marked-early") != nil || isNew("c", "gave-up") == nil {
@@ -82,5 +83,31 @@ func TestAQuickRunExaminesOneViolationForEachCause(t *testing.T) {
 	}
 	if first.Reproduced.Count(false); isNew("d", "marked-early") == nil {
 		t.Error("a cause whose replay has passed gets no further finding")
+	}
+}
+
+func TestAProofCoversOnlyWhatTheReportTakesForTheSameBug(t *testing.T) {
+	const kill, outage = `kill at relay.0/broker "publish" #1 before`, `cut at relay.0/broker "publish" #1 before, for 30s`
+	seen := func(role, cause, order string) report.Violation {
+		return report.Violation{Order: order, Sighting: report.Sighting{Fault: "kill at " + role + `/postgres "commit" before`, Cause: cause, Outcome: properties.Lost}}
+	}
+	for name, c := range map[string]struct {
+		first, second report.Violation
+		saved         string
+		want          bool
+	}{
+		"the same consumer":  {seen("consumers.a", "ack-before-effect", "o1"), seen("consumers.a", "ack-before-effect", "o2"), kill, true},
+		"another consumer":   {seen("consumers.a", "ack-before-effect", "o1"), seen("consumers.b", "ack-before-effect", "o2"), kill, false},
+		"the same operation": {seen("app", "no-outbox-row", "pay(o1)"), seen("app", "no-outbox-row", "pay(o2)"), kill, true},
+		"another operation":  {seen("app", "no-outbox-row", "o1"), seen("app", "no-outbox-row", "pay(o1)"), kill, false},
+		"a related cause":    {seen("relay", "marked-without-ack", "o1"), seen("relay", "marked-before-publish", "o1"), kill, true},
+		"a simpler fault":    {seen("relay", "marked-without-ack", "o1"), seen("relay", "marked-before-publish", "o1"), outage, false},
+	} {
+		tr, cell := newTestTriager(t), lost(t, `relay.0/postgres "commit" #1 before`)
+		tr.Findings.isPropertyClaimed[properties.NoLostEvent] = true
+		tr.reportEntryIfNewViolation(properties.NoLostEvent, c.first, cell).Fault = c.saved
+		if got := tr.Findings.isProven(properties.NoLostEvent, c.second, cell.Scenario); got != c.want {
+			t.Errorf("%s: the second violation counts as proven: %t", name, got)
+		}
 	}
 }

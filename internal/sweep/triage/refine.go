@@ -45,7 +45,7 @@ func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (er
 		return nil
 	}
 	reliable := f.isAlwaysReproduced(x)
-	if tr.IsQuick {
+	if tr.Findings.IsQuick {
 		defer func(begin time.Time) { f.withLock(func() { f.share.spent += time.Since(begin) }) }(time.Now())
 	}
 	if why := tr.whyStopImproving(x); why != "" {
@@ -86,7 +86,7 @@ func isLargeOperationRun(t Trial) bool {
 // race that happened by chance. The check is skipped if the user has chosen the number of replays, or if the run
 // is quick or stops at its first violation.
 func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.Scenario) error {
-	if tr.ReplayCount > 0 || tr.StopAtFirst || tr.IsQuick || tr.Findings.isWarning(x.property) {
+	if tr.ReplayCount > 0 || tr.StopAtFirst || tr.Findings.IsQuick || tr.Findings.isWarning(x.property) {
 		return nil
 	}
 	runs := 0
@@ -110,9 +110,9 @@ func (tr *Triager) whyStopImproving(x *finding) string {
 	switch {
 	case tr.Executor.BudgetSpent():
 		return report.ReasonBudget
-	case tr.StopAtFirst && first != nil && (first != x || tr.IsQuick || !tr.Findings.isAlwaysReproduced(x)):
+	case tr.StopAtFirst && first != nil && (first != x || tr.Findings.IsQuick || !tr.Findings.isAlwaysReproduced(x)):
 		return report.ReasonStopped
-	case tr.IsQuick && !tr.Findings.hasTimeFor(x, trialsToShrink):
+	case tr.Findings.IsQuick && !tr.Findings.hasTimeFor(x, trialsToShrink):
 		return report.ReasonQuick
 	}
 	return ""
@@ -131,7 +131,7 @@ func (tr *Triager) skipsShrinkingFaultFreeRun(t Trial) bool {
 func (tr *Triager) findHoldsToReproduceRace(ctx context.Context, x *finding, t Trial) (saved Trial, found bool, err error) {
 	search := &report.Holds{}
 	deadline := tr.deadlineWithinShare(time.Now().Add(holdSearchTimeout))
-	if tr.IsQuick && !tr.Findings.hasTimeFor(x, replaysForReliability) {
+	if tr.Findings.IsQuick && !tr.Findings.hasTimeFor(x, replaysForReliability) {
 		tr.Findings.withLock(func() { x.reportEntry.Unshrunk = report.ReasonQuick })
 		return t, false, nil
 	}

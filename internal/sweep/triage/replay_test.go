@@ -44,7 +44,7 @@ func TestAQuickRunStopsAtTheFirstReplayThatFails(t *testing.T) {
 		"a whole sweep":        {false, 0, 0, report.Reproduced{Failed: 3, Runs: 3}},
 	} {
 		tr, executor, failed := newTestTriager(t), &losesAfterPasses{passCount: c.passCount}, lost(t, `relay.0/broker "publish" #1 before`)
-		tr.Executor, tr.StopAtFirst, tr.IsQuick, tr.ReplayCount = executor, true, c.isQuick, c.replayCount
+		tr.Executor, tr.StopAtFirst, tr.Findings.IsQuick, tr.ReplayCount = executor, true, c.isQuick, c.replayCount
 		failed.Scenario.Workload = parse(t, threeOrders).Workload
 		if err := tr.AddTrial(t.Context(), failed, "stepwise"); err != nil {
 			t.Fatal(err)

@@ -166,7 +166,7 @@ func (f *Findings) HasSeenChainViolations(chain Trial) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return !slices.ContainsFunc(chain.Judgement.Results, func(p properties.Result) bool {
-		if len(p.Violations) == 0 || p.Warning && len(f.faultsAndCausesByProperty[p.Property]) > 0 {
+		if len(p.Violations) == 0 || p.Warning && f.hasSighting(p.Property) {
 			return false
 		}
 		first := report.NewSighting(chain.describeFaultsNearOrder(p.Violations[0].Order), "")

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -39,9 +40,7 @@ type Triager struct {
 	StopAtFirst bool
 	// SkipsShrinking is true if each violation keeps the scenario that has shown it.
 	SkipsShrinking bool
-	// IsQuick is true if the run has the quick plan, whose user waits for the verdict.
-	IsQuick bool
-	Log     *slog.Logger
+	Log            *slog.Logger
 	// OnFinding gets one line for each new violation, before it is replayed. It may be nil.
 	OnFinding func(text string)
 }
@@ -85,10 +84,10 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 			if err != nil {
 				return err
 			}
-			sighting := explained.sightingIn(t)
+			seen := explained.seenIn(t)
 			f.withLock(func() {
 				name := t.reportedName(p)
-				f.faultsAndCausesByProperty[name] = report.AddSighting(f.faultsAndCausesByProperty[name], sighting)
+				f.faultsAndCausesByProperty[name] = report.AddSighting(f.faultsAndCausesByProperty[name], seen.Sighting)
 			})
 			if i > 0 {
 				// A cell counts once, even if it affects several orders.
@@ -97,8 +96,8 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 				}
 				continue
 			}
-			if record := tr.reportEntryIfNewViolation(t.reportedName(p), sighting.Cause, t); record != nil {
-				record.Sighting = sighting
+			if record := tr.reportEntryIfNewViolation(t.reportedName(p), seen, t); record != nil {
+				record.Sighting = seen.Sighting
 				added = append(added, tr.addFinding(t, p, explained, record))
 				tr.announce(t.reportedName(p), p, violation)
 			}
@@ -153,9 +152,14 @@ func (v explainedViolation) sightingIn(t Trial) report.Sighting {
 	return sighting
 }
 
+// seenIn returns what [report.MayShareRoot] compares.
+func (v explainedViolation) seenIn(t Trial) report.Violation {
+	return report.Violation{Sighting: v.sightingIn(t), Order: v.Order}
+}
+
 // reportEntryIfNewViolation returns an empty report entry for a violation that must be replayed and shrunk. If similar
 // violations are already known, it only counts the violation and returns nil.
-func (tr *Triager) reportEntryIfNewViolation(property, cause string, t Trial) *report.Violation {
+func (tr *Triager) reportEntryIfNewViolation(property string, seen report.Violation, t Trial) *report.Violation {
 	f, key := tr.Findings, property+" "+t.signature()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -173,9 +177,11 @@ func (tr *Triager) reportEntryIfNewViolation(property, cause string, t Trial) *r
 	if known == nil && t.IsRandom {
 		known = f.findViolationBySingleFault(property, t.Scenario)
 	}
-	hasEnough, causeKey := f.hasEnoughFindings(property, t.Scenario, t.IsRandom), property+" "+cause
-	if tr.IsQuick && cause != "" && !t.IsShortened { // a trial with short waits is no evidence for a new cause
-		hasEnough = f.isCauseCovered(property, cause) && !f.isSimplerThanSaved(property, cause, t.Scenario)
+	hasEnough, cause := f.hasEnoughFindings(property, t.Scenario, t.IsRandom), seen.Sighting.Cause
+	if f.IsQuick && cause != "" && !t.IsShortened { // a trial with short waits is no evidence for a new cause
+		// This trial is paid for, and a related cause may describe the bug better.
+		ofSameCause := slices.DeleteFunc(f.proofsOf(property, seen), func(p proof) bool { return p.seen.Sighting.Cause != cause })
+		hasEnough = f.isAnyAsSimple(ofSameCause, t.Scenario)
 	}
 	switch {
 	case known != nil:
@@ -184,7 +190,7 @@ func (tr *Triager) reportEntryIfNewViolation(property, cause string, t Trial) *r
 		f.addUntriagedViolation(property, t, tr.Executor.ReplayCommand(t.Scenario))
 	default:
 		f.violationBySignature[key] = &report.Violation{Cells: 1}
-		f.latestViolationByCause[causeKey] = f.violationBySignature[key]
+		f.proofs = append(f.proofs, proof{property, seen, f.violationBySignature[key]})
 		return f.violationBySignature[key]
 	}
 	return nil
@@ -216,7 +222,7 @@ func (tr *Triager) replayAndShrink(ctx context.Context, t Trial, x *finding) err
 
 // replayFinding replays a new finding, and returns the trial that is saved for it afterwards.
 func (tr *Triager) replayFinding(ctx context.Context, x *finding, t Trial) (Trial, error) {
-	if tr.IsQuick && tr.ReplayCount == 0 {
+	if tr.Findings.IsQuick && tr.ReplayCount == 0 {
 		return tr.replayForQuickRun(ctx, x, t)
 	}
 	return t, tr.replayAndCountFailures(ctx, x, t.Scenario, tr.replayCountFor(x.property, t))
