@@ -4,6 +4,7 @@ import (
 	"flag"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,8 +29,12 @@ func TestTheReferenceIsThatOfTheCode(t *testing.T) {
 		item(r.Name, r.About)
 	}
 	b.WriteString("\n## Causes\n\n")
-	for _, c := range story.Causes() {
-		item(c.Name, c.What+" "+c.Mend)
+	causes := story.Causes()
+	for i, c := range causes {
+		// A cause may have several wordings, and the page needs only one.
+		if !slices.ContainsFunc(causes[i+1:], func(later story.Cause) bool { return later.Name == c.Name }) {
+			item(c.Name, c.What+" "+c.Mend)
+		}
 	}
 	b.WriteString("\n## Settings for silent connections\n\nThe fix for `no-timeout` names these settings if the traffic shows which library the role uses.\n\n")
 	for _, c := range story.Clients() {

@@ -1,6 +1,6 @@
 version: 1
 name: long-outage
-story: The broker is away for ten minutes while 1,400 orders come, or only one. One minute passes for real, and the rest only in the database.
+story: The broker is away for ten minutes while 1,400 orders come, or only one. On the real clock, nine of the minutes pass only in the database.
 symptoms:
   - rows are marked as failed or expired after an outage of the broker
   - checkout fails or hangs while the broker is down
