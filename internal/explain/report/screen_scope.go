@@ -103,7 +103,7 @@ func (r Result) untestedFaults() (parts []string) {
 		parts = append(parts, "an outage of 40 minutes, because the clock could not skip")
 	}
 	if r.Quick != nil {
-		parts = append(parts, "what --quick leaves out, such as silent connections, pauses, races and most outages")
+		parts = append(parts, "what --quick leaves out, such as silent connections, pauses and most outages")
 	}
 	if r.Only != "" {
 		parts = append(parts, "faults at points without "+shellQuote(r.Only))
