@@ -99,10 +99,10 @@ func (a *cliApp) newRootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "outboxtest",
 		Short: "Crash-consistency tests for transactional outboxes",
-		Long: `outboxtest runs an outbox against a real PostgreSQL and a real broker. It kills the
-outbox's processes and breaks their connections at every moment that matters. Then
-it checks that no event is lost, that every event has a committed order, and that
-each event is applied once.
+		Long: `outboxtest checks that your service loses no event when something crashes. It runs
+the service against a real database and a real broker, kills its processes and breaks
+their connections. Then it checks that no event is lost, that every event has a
+committed order, and that each event is applied once.
 
 Exit status: 0 pass; 1 a property is violated; 2 unknown (a planned fault was not
 injected, or a trial could not be judged); 3 bad input; 4 something is missing in
@@ -124,7 +124,8 @@ docs/reference/glossary.md explains words such as target, trial, cell and sweep.
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	root.SetFlagErrorFunc(usageError)
-	root.AddCommand(newDemoCommand(a), newRunCommand(a), newIncidentsCommand(a), newReplayCommand(a), newCheckCommand(a), newMergeCommand(a), newListCommand(a), newInitCommand(a), newDoctorCommand(a))
+	addCommandGroup(root, "Start here", newDemoCommand(a), newInitCommand(a), newRunCommand(a), newReplayCommand(a))
+	addCommandGroup(root, "More commands", newIncidentsCommand(a), newDoctorCommand(a), newCheckCommand(a), newMergeCommand(a), newListCommand(a))
 	return root
 }
 
