@@ -5,15 +5,11 @@ import (
 	"crypto/sha256"
 	_ "embed"
 	"encoding/base64"
-	"fmt"
 	"html/template"
 	"io"
 	"math"
 	"slices"
 	"strings"
-
-	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/explain/story"
 )
 
 var (
@@ -41,7 +37,8 @@ type htmlPageData struct {
 	Reasons, KnownLines, NoteTexts        []string
 	ScopeLines, LeftOutLines              []string
 	ShownPath                             shownPath
-	Violations                            []htmlPageViolation
+	Bugs, UnclaimedViolations             []htmlPageViolation
+	BugCounts                             string
 	Grid                                  htmlMatrix
 	TimeShares                            []activityTimeShare
 	Style                                 template.CSS
@@ -57,6 +54,8 @@ type htmlPageVerdict struct {
 // htmlPageViolation is one violation as the HTML template shows it.
 type htmlPageViolation struct {
 	Violation
+	Diagram                                         htmlDiagram
+	IsOpen, onlyInforms                             bool
 	Shrinking                                       []string
 	Number, FirstOfBug                              int
 	Property                                        Property
@@ -78,7 +77,7 @@ func WriteHTML(w io.Writer, r Result) error {
 	p := htmlPageData{
 		Result: r, CoverageText: coverageText(r), VerdictDetails: r.verdictDetails(), NoteTexts: noteTexts(r.Notes),
 		CommandName: r.commandName(), QuickLine: QuickLine(r), LongOutageLine: LongOutageLine(r), ServicesLine: ServicesLine(r.Services), ShownIncidents: r.shownIncidents(),
-		Reasons: UnknownReasons(r), Violations: htmlPageViolations(r), TimeShares: activityTimeShares(r.Time),
+		Reasons: UnknownReasons(r), BugCounts: r.describeBugCounts(), TimeShares: activityTimeShares(r.Time),
 		ScopeLines: slices.Concat(furtherTrialLines(r), varyingEventsLines(r)), LeftOutLines: UnjudgedProcessLines(r), ShownPath: r.showPath(),
 		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
@@ -92,19 +91,22 @@ func WriteHTML(w io.Writer, r Result) error {
 			p.Reasons = append(p.Reasons, g.line)
 		}
 	}
-	p.Grid = newHTMLMatrix(r, p.Violations)
+	violations := htmlPageViolations(r)
+	for _, v := range violations {
+		if v.onlyInforms {
+			p.UnclaimedViolations = append(p.UnclaimedViolations, v)
+		} else {
+			p.Bugs = append(p.Bugs, v)
+		}
+	}
+	p.Grid = newHTMLMatrix(r, violations)
 	if r.Environment.Jobs > 0 {
 		p.EnvironmentText = environmentText(r)
 	}
-	if len(r.Gone) > 0 || slices.ContainsFunc(p.Violations, func(c htmlPageViolation) bool { return c.Known != "" }) {
+	if len(r.Gone) > 0 || slices.ContainsFunc(violations, func(c htmlPageViolation) bool { return c.Known != "" }) {
 		p.KnownLines = KnownFailureLines(r)
 	}
-	lanes := func() []string {
-		names := story.Lanes()
-		names[slices.Index(names, string(faults.Postgres))] = string(r.database().Kind)
-		return names
-	}
-	functions := template.FuncMap{"lane": svgPathForDiagramStep, "lanes": lanes, "database": func() string { return r.database().Noun }, "howToClaim": howToClaim}
+	functions := template.FuncMap{"database": func() string { return r.database().Noun }, "howToClaim": howToClaim}
 	return template.Must(template.New("").Funcs(functions).Parse(pageHTML)).Execute(w, p)
 }
 
@@ -112,7 +114,7 @@ func htmlPageViolations(r Result) (list []htmlPageViolation) {
 	logs := 0
 	for _, bug := range Bugs(r) {
 		first := len(list) + 1
-		for _, f := range bug.findings() {
+		for i, f := range bug.findings() {
 			v := f.Violation
 			if logs += len(strings.Join(v.Evidence, "")); logs > maxProxyLogBytesPerPage {
 				v.Evidence = nil
@@ -120,6 +122,7 @@ func htmlPageViolations(r Result) (list []htmlPageViolation) {
 			list = append(list, htmlPageViolation{
 				Violation: v, Number: len(list) + 1, FirstOfBug: first, Property: f.Property, Title: ViolationTitle(v), Known: f.Property.knownFailureReason(v),
 				FaultText: faultText(v), Replay: ReplayLine(v), ReproducedText: replayCountsText(v), Shrinking: describeShrinking(v),
+				Diagram: newHTMLDiagram(r, v.Story), IsOpen: i == 0 && (first == 1 || bug.severity() == failsRun), onlyInforms: bug.severity() == onlyInforms,
 			})
 		}
 	}
@@ -140,23 +143,6 @@ func activityTimeShares(time map[string]float64) (list []activityTimeShare) {
 		return cmp.Or(cmp.Compare(b.Percent, a.Percent), cmp.Compare(a.Activity, b.Activity))
 	})
 	return list
-}
-
-// svgPathForDiagramStep returns the SVG path for one step of a violation's sequence diagram. Each lane (one participant's
-// column) is 60 units wide, and each step is 20 units high.
-func svgPathForDiagramStep(s story.Step) string {
-	const cross = "m-6-6l12 12m0-12l-12 12"
-	from, to := 30+60*diagramColumnIndex(s.From), 30+60*diagramColumnIndex(s.To)
-	direction, start := cmp.Compare(to, from), fmt.Sprintf("M%d 10", from)
-	switch {
-	case s.Mark == story.Fault:
-		return start + cross
-	case direction == 0:
-		return start + "m-3-3h6v6h-6z"
-	case s.Mark == story.Lost:
-		return fmt.Sprintf("%sH%d%s", start, to-20*direction, cross)
-	}
-	return fmt.Sprintf("%sH%dm%d-5l%d 5l%[3]d 5", start, to, -8*direction, 8*direction)
 }
 
 // htmlMatrix is the crash matrix in the form that the HTML page's script reads. Thousands of cells repeat a few

@@ -9,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -90,6 +91,46 @@ func TestAReplaysPageVouchesOnlyForWhatWasTried(t *testing.T) {
 		r := Result{Verdict: "pass", Points: Points{Total: 1, Exercised: 1}, Matrix: matrix, Properties: []Property{{Name: "p", Claimed: true, Verdict: "pass"}}}
 		if got := strings.Contains(pageOf(t, r), "in what was tried"); got != want {
 			t.Errorf("with %d rows the page says so: %t", len(matrix), got)
+		}
+	}
+}
+
+func TestThePageBeginsWithWhatDecidesTheVerdict(t *testing.T) {
+	unclaimed := illustrated(0, 1, "text")
+	unclaimed.Verdict, unclaimed.Properties[0].Claimed = properties.Pass, false
+	for _, row := range []struct {
+		r            Result
+		first, later string
+	}{
+		{illustrated(0, 1, "text"), `id="v1" open`, "<h2>"},
+		{illustrated(0, 1, "text"), "Fix:", `class="verdicts"`},
+		{unclaimed, `class="verdicts"`, "Fix:"},
+		{unknown(), "not reached: ", `class="verdicts"`},
+	} {
+		if before, _, ok := strings.Cut(pageOf(t, row.r), row.later); !ok || !strings.Contains(before, row.first) {
+			t.Errorf("%s: %q does not come before %q", row.r.Verdict, row.first, row.later)
+		}
+	}
+}
+
+func TestOnlyWhatExistsHasALane(t *testing.T) {
+	commit := story.Step{From: "app", To: "postgres"}
+	for _, row := range []struct {
+		hops         []Hop
+		step         story.Step
+		lanes, arrow string
+	}{
+		{[]Hop{{Kind: eventpath.RelayHop, Process: faults.App}}, story.Step{From: "app", To: "broker"}, "app postgres broker", "M30 10H150"},
+		{[]Hop{{Kind: eventpath.RelayHop, Process: faults.Relay}}, commit, "app postgres relay broker", "M30 10H90"},
+		{[]Hop{{Kind: eventpath.HandlerHop, Process: faults.Relay}}, commit, "app postgres relay", "M30 10H90"},
+		{[]Hop{{Kind: eventpath.ConsumerHop, Process: "consumers.billing"}}, commit, "app postgres broker consumer", "M30 10H90"},
+		{nil, story.Step{From: "broker", To: "consumer"}, "app postgres broker consumer", "M150 10H210"},
+	} {
+		r := illustrated(0, 1, "text")
+		r.Hops, r.Properties[0].Violations[0].Story.Steps = row.hops, []story.Step{row.step}
+		titles := `"true"><span>` + strings.ReplaceAll(row.lanes, " ", "</span><span>") + "</span></div>"
+		if page := pageOf(t, r); !strings.Contains(page, titles) || !strings.Contains(page, row.arrow) {
+			t.Errorf("the page lacks the lanes or the arrow of %+v", row)
 		}
 	}
 }
