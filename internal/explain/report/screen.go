@@ -25,7 +25,8 @@ func WriteScreen(w io.Writer, r Result, color bool, lastLines ...string) error {
 
 // VerdictLine returns the first line of a short report.
 func VerdictLine(verdict properties.Verdict, text string, color bool) string {
-	return ColorByVerdict(verdict, strings.ToUpper(string(verdict)), color) + "  " + applyTerminalStyle(ansiBold, replaceControlChars(text), color)
+	text = fitPaths(replaceControlChars(text), maxLineWidth-len(verdict+"  "))
+	return ColorByVerdict(verdict, strings.ToUpper(string(verdict)), color) + "  " + applyTerminalStyle(ansiBold, text, color)
 }
 
 func (r Result) describeBugCounts() string {

@@ -48,9 +48,9 @@ func BugLines(r Result, color bool) (lines []string) {
 		advice := b.adviceLines(b.countFurtherFaults(bugs))
 		switch b.severity() {
 		case failsRun:
-			lines = slices.Concat(lines, b.storyLines(), paragraphs(PlaceLines("  ", b.Places), advice))
+			lines = slices.Concat(lines, b.storyLines(), paragraphs(b.placeLines(), advice))
 		case onlyWarns:
-			lines = slices.Concat(lines, PlaceLines("  ", b.Places), advice)
+			lines = slices.Concat(lines, b.placeLines(), advice)
 		default:
 			lines = slices.Concat(lines, labelled("known", b.Property.knownFailureReason(b.Violation)), labelledWhole("replay", ReplayLine(b.Violation)))
 		}
