@@ -1,6 +1,7 @@
 package main
 
 import (
+	"net/http"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
@@ -12,7 +13,7 @@ import (
 
 // wayOn is what the next attempt does differently. It is zero if only the service's own error can tell.
 type wayOn struct {
-	needsStart, needsRelay, needsDump, needsRecording bool
+	needsStart, needsRelay, needsDump, needsRecording, needsOtherPath bool
 }
 
 func (c *initCommand) wayOnAfter(found *watch.Findings) wayOn {
@@ -23,10 +24,23 @@ func (c *initCommand) wayOnAfter(found *watch.Findings) wayOn {
 		return wayOn{needsRelay: true}
 	case step == diagnosis.App, step == diagnosis.Build:
 		return wayOn{needsStart: true}
+	case c.mayBeMistyped(found.Refusal):
+		return wayOn{needsOtherPath: true}
 	case found.Committed.Why == "" && slices.Contains([]string{"", manifest.RoleApp}, found.FailedProgram):
 		return wayOn{needsDump: true, needsRecording: true}
 	}
 	return wayOn{}
+}
+
+// mayBeMistyped reports whether the service does not know the path or the method of a request that the user has typed.
+// A request from a recording or a document is spelled right, so there a 404 more likely means a missing row.
+func (c *initCommand) mayBeMistyped(refusal watch.Reply) bool {
+	parts := []watch.Part{watch.Request, watch.Order}
+	if refusal.IsToSetup {
+		parts = []watch.Part{watch.Setup}
+	}
+	isTyped := len(withoutFlags(c.givenWords, parts...)) < len(c.givenWords)
+	return isTyped && (refusal.Status == http.StatusNotFound || refusal.Status == http.StatusMethodNotAllowed)
 }
 
 // commandFor returns "" if the user has given all that the way needs, because that command has just failed. The learned flags
@@ -64,6 +78,9 @@ func withoutFlags(words []string, parts ...watch.Part) (kept []string) {
 }
 
 func (c *initCommand) printWayOn(way wayOn, learned []string) {
+	if way.needsOtherPath {
+		c.linePrinter.printLabeledLine("request", "Check the path and the method that you typed. With --record, init takes the requests that your browser or your tests send.")
+	}
 	if way.needsDump {
 		c.linePrinter.printLabeledLine("dump", "--schema dump.sql takes the tables and rows of a database that works, as pg_dump or mysqldump writes them.")
 	}

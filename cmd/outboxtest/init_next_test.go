@@ -37,3 +37,24 @@ func TestTheNextCommandIsNeverTheOneThatFailed(t *testing.T) {
 		}
 	}
 }
+
+func TestAMistypedRequestNeedsNoDump(t *testing.T) {
+	correction, dump := wayOn{needsOtherPath: true}, wayOn{needsDump: true, needsRecording: true}
+	for _, row := range []struct {
+		flag    string
+		refusal watch.Reply
+		want    wayOn
+	}{
+		{"--request", watch.Reply{Status: 404}, correction},
+		{"--order", watch.Reply{Status: 405}, correction},
+		{"--setup", watch.Reply{Status: 404, IsToSetup: true}, correction},
+		{"--request", watch.Reply{Status: 422}, dump},
+		{"--requests", watch.Reply{Status: 404}, dump},
+		{"--setup", watch.Reply{Status: 404}, dump},
+	} {
+		c := &initCommand{givenWords: []string{row.flag, "text"}}
+		if got := c.wayOnAfter(&watch.Findings{Failure: &diagnosis.Failure{Step: diagnosis.Order}, Refusal: row.refusal}); got != row.want {
+			t.Errorf("%+v: got %+v", row, got)
+		}
+	}
+}

@@ -67,6 +67,8 @@ type Findings struct {
 	// Failure is why the watching ended early, or nil. WasStopped means that [Options.ShouldStop] ended it.
 	Failure    *diagnosis.Failure
 	WasStopped bool
+	// Refusal is zero unless the Failure is about a request.
+	Refusal Reply
 	// LogsDir is the folder with the logs of the processes, until the service is started again. It may be empty.
 	LogsDir string
 	// isComplete means that the watching has followed messages to its end, and lacksSubscription that [Options.TriedConsumer] has ended it.
@@ -105,3 +107,9 @@ func (f *Findings) lacksEvents() bool {
 
 // mayLackDestination reports whether a refused connection would explain the failure. A script usually exits with that error.
 func (f *Findings) mayLackDestination() bool { return f.lacksEvents() || f.hasPublisherFailedAtWork }
+
+// Reply is the status with which a request was answered.
+type Reply struct {
+	Status    int
+	IsToSetup bool
+}

@@ -139,7 +139,7 @@ type watcher struct {
 	callTimes   []time.Duration
 	// lastRedirect describes the answer to the last call, if that was a redirect.
 	lastRedirect        string
-	lastStatus          int
+	lastReply           Reply
 	wasLastCallAnswered bool
 	backlogEnd          backlogEnd
 	// isTypedRefused is true while new values are tried for the very first order.
@@ -175,6 +175,9 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 		err = live.Instances.Get(faults.App.Instance(0)).NewError(e.Stage, e.What, e.Mend)
 	}
 	err = cmp.Or(context.Cause(watching), err)
+	if e, ok := errors.AsType[*target.TargetError](err); ok && (e.Stage == target.StageOrder || e.Stage == target.StageSetup) {
+		w.found.Refusal = w.lastReply
+	}
 	stop(nil)
 	<-stopped
 	w.found.Attempts, w.found.ListeningPorts = live.Instances.Attempts(), live.Instances.Get(faults.App.Instance(0)).ListeningPorts()

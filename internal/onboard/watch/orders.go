@@ -42,7 +42,7 @@ func (w *watcher) call(ctx context.Context, token, operation string) target.Answ
 	defer w.traffic.withLock(func() { w.traffic.isPlacing = false })
 	w.callTimes = append(w.callTimes, w.live.Elapsed())
 	a := w.live.Place(ctx, scenario.Order{Order: token, Customer: "c1", Operation: operation})
-	w.lastStatus, w.wasLastCallAnswered = a.Response.Status, a.Response.Status != 0 || a.Outcome != properties.Unknown
+	w.lastReply, w.wasLastCallAnswered = Reply{Status: a.Response.Status}, a.Response.Status != 0 || a.Outcome != properties.Unknown
 	if w.lastRedirect = ""; a.Response.Status/100 == 3 {
 		w.lastRedirect = a.Status
 	}

@@ -97,6 +97,7 @@ func (w *watcher) runSetupStep(ctx context.Context, step *manifest.SetupStep) (i
 	plain.Request = request.WithSaved(step.Request, w.savedValues)
 	a := acceptRedirect(&step.Request, w.live.Instances.SendSetupStep(ctx, app, plain))
 	if a.TargetError != nil {
+		w.lastReply = Reply{Status: a.Response.Status, IsToSetup: true}
 		if step.Role != "" { // an error about an order would get the app's log
 			a.TargetError.Stage = target.StageSetup
 		}

@@ -66,7 +66,7 @@ func (w *watcher) callsAfterBacklog(program faults.Role) []footprint.Call {
 // all kinds of status, so only those are ruled out that are about the login or the route.
 func (w *watcher) mayHaveMetOldRow() bool {
 	others := []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusUnsupportedMediaType, http.StatusTooManyRequests}
-	isAboutValues := w.wasLastCallAnswered && !slices.Contains(others, w.lastStatus)
+	isAboutValues := w.wasLastCallAnswered && !slices.Contains(others, w.lastReply.Status)
 	return w.MayChangeRequest && isAboutValues && w.mayHaveOldRows()
 }
 
