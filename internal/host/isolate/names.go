@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"golang.org/x/net/dns/dnsmessage"
 )
 
 // maxNames limits how many names a namespace remembers. A further name does not resolve.
@@ -65,59 +67,48 @@ func (s *nameServer) serve(socket net.PacketConn) {
 	}
 }
 
-// These numbers come from RFC 1035, section 4.1.
-const (
-	dnsHeaderBytes   = 12
-	dnsMaxLabelBytes = 63
-	dnsMaxNameBytes  = 255
-	dnsReplyFlags    = 0x8580 // an authoritative response, with recursion desired and available
-	dnsNoSuchName    = 3
-	dnsTypeA         = 1
-	dnsClassInternet = 1
-	dnsFirstName     = 0xC000 | dnsHeaderBytes // a pointer to the name in the question
-)
-
 // answer returns the reply to a query, or nil if the bytes are no query. A name has an IPv4 address and no other record.
 func (s *nameServer) answer(query []byte) []byte {
-	name, end, ok := readQuestion(query)
-	if !ok {
+	id, question, ok := readQuestion(query)
+	name := strings.TrimSuffix(question.Name.String(), ".")
+	// The name appears in messages, so it must not hold control characters.
+	if !ok || name == "" || strings.ContainsFunc(name, isNotVisibleASCII) {
 		return nil
 	}
-	reply := slices.Clone(query[:end])
-	clear(reply[6:dnsHeaderBytes]) // the counts of the records
-	binary.BigEndian.PutUint16(reply[2:], dnsReplyFlags)
-	if binary.BigEndian.Uint16(query[end-4:]) != dnsTypeA {
-		return reply
+	reply := dnsmessage.Message{
+		Header:    dnsmessage.Header{ID: id, Response: true, Authoritative: true, RecursionDesired: true, RecursionAvailable: true},
+		Questions: []dnsmessage.Question{question},
 	}
-	addr, ok := s.addrOf(name)
-	if !ok {
-		reply[3] |= dnsNoSuchName
-		return reply
+	if question.Type == dnsmessage.TypeA {
+		if addr, ok := s.addrOf(strings.ToLower(name)); ok {
+			const secondsToLive = 3600
+			reply.Answers = []dnsmessage.Resource{{
+				Header: dnsmessage.ResourceHeader{Name: question.Name, Class: dnsmessage.ClassINET, TTL: secondsToLive},
+				Body:   &dnsmessage.AResource{A: addr.As4()},
+			}}
+		} else {
+			reply.RCode = dnsmessage.RCodeNameError
+		}
 	}
-	const secondsToLive = 3600
-	reply[7] = 1 // one answer
-	for _, field := range []uint16{dnsFirstName, dnsTypeA, dnsClassInternet, 0, secondsToLive, net.IPv4len} {
-		reply = binary.BigEndian.AppendUint16(reply, field)
+	packed, err := reply.Pack()
+	if err != nil {
+		return nil
 	}
-	return append(reply, addr.AsSlice()...)
+	return packed
 }
 
-// readQuestion returns the name in a query's only question, in lower case, and the offset at which the question ends.
-func readQuestion(query []byte) (name string, end int, ok bool) {
-	const responseAndOpcodeBits, typeAndClassBytes = 0xF8, 4
-	if len(query) < dnsHeaderBytes || query[2]&responseAndOpcodeBits != 0 || binary.BigEndian.Uint16(query[4:]) != 1 {
-		return "", 0, false
+func isNotVisibleASCII(r rune) bool { return r <= ' ' || r > '~' }
+
+// readQuestion returns the id and the only question of a standard query. It ignores the records that follow, such as EDNS options.
+func readQuestion(query []byte) (id uint16, question dnsmessage.Question, ok bool) {
+	var parser dnsmessage.Parser
+	header, err := parser.Start(query)
+	if err != nil || header.Response || header.OpCode != 0 {
+		return 0, question, false
 	}
-	var labels []string
-	for end = dnsHeaderBytes; end < len(query) && query[end] != 0; {
-		next := end + 1 + int(query[end])
-		if query[end] > dnsMaxLabelBytes || next > min(len(query), dnsHeaderBytes+dnsMaxNameBytes) {
-			return "", 0, false
-		}
-		labels, end = append(labels, string(query[end+1:next])), next
+	questions, err := parser.AllQuestions()
+	if err != nil || len(questions) != 1 {
+		return 0, question, false
 	}
-	end += 1 + typeAndClassBytes
-	name = strings.ToLower(strings.Join(labels, "."))
-	// The name appears in messages, so it must not hold control characters.
-	return name, end, end <= len(query) && name != "" && !strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' })
+	return header.ID, questions[0], true
 }

@@ -8,7 +8,14 @@ import (
 	"testing"
 )
 
-const dnsTypeAAAA = 28
+// The tests write their own bytes, so that they do not depend on the server's library. The numbers come from RFC 1035 and RFC 3596.
+const (
+	dnsMaxNameBytes  = 255
+	dnsNoSuchName    = 3
+	dnsTypeA         = 1
+	dnsTypeAAAA      = 28
+	dnsClassInternet = 1
+)
 
 func dnsQuery(name string, recordType byte) []byte {
 	query := []byte{0x12, 0x34, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0}
@@ -34,6 +41,20 @@ func TestAnAddressShowsWhichNameWasLookedUp(t *testing.T) {
 	}
 	if host := s.hostOf(netip.MustParseAddr("198.18.0.3")); host != "198.18.0.3" {
 		t.Errorf("an address without a name is called %s", host)
+	}
+}
+
+// Some resolvers refuse a reply whose question has another case.
+func TestAReplyRepeatsTheQuestionWithoutItsOptions(t *testing.T) {
+	query := append(dnsQuery("Db.test", dnsTypeA), 0, 0, 41, 4, 208, 0, 0, 0, 0, 0, 0)
+	query[11] = 1 // that record of EDNS
+	const want = "\x12\x34\x85\x80\x00\x01\x00\x01\x00\x00\x00\x00" + "\x02Db\x04test\x00\x00\x01\x00\x01" +
+		"\xc0\x0c\x00\x01\x00\x01\x00\x00\x0e\x10\x00\x04\xc6\x12\x00\x01"
+	if reply := new(nameServer).answer(query); string(reply) != want {
+		t.Errorf("the reply is %x, want %x", reply, want)
+	}
+	if reply := new(nameServer).answer(query[:20]); reply != nil {
+		t.Errorf("half a question gets the reply %x", reply)
 	}
 }
 
