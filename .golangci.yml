@@ -20,7 +20,12 @@ linters:
     - nolintlint    # every exception names its linter and its reason
     - gochecknoglobals # no package-level state: two runs in one process must not meet
   settings:
-    # .ci/lint runs this one on new functions only.
+    # .ci/lint runs these three on new code only.
+    errcheck:
+      # Nothing can be done if the terminal fails, and a buffered file reports its error at the flush.
+      exclude-functions: [fmt.Fprint, fmt.Fprintf, fmt.Fprintln]
+    exhaustive:
+      default-signifies-exhaustive: true
     gocognit:
       min-complexity: 20
     staticcheck:
@@ -38,6 +43,9 @@ linters:
       # A pattern that is compiled late is as constant as one of regexp.MustCompile.
       - source: ' = lazyregexp\.New\('
         linters: [gochecknoglobals]
+      # A deferred Close only releases something. Code that writes a file checks a Close of its own.
+      - source: '^\s*defer [\w.]+\.Close\(\)'
+        linters: [errcheck]
 
 formatters:
   enable:
