@@ -53,9 +53,8 @@ RECALL ?= --replays 1
 # With RESUME=1, `make third-party`, `make findings` and `make recall` skip what this commit has already measured.
 record = go run ./tools/thirdparty -build "$$(git describe --always 2>/dev/null)" $(if $(RESUME),-resume)
 
-# Lists the built-in targets on NATS that have the given expected verdict. It needs ./outboxtest.
-on_nats = ./outboxtest list --json - 2>/dev/null | awk -F '"' -v want=$(1) \
-	'$$2 == "name" || $$2 == "faults" {if (mine) print name; name = $$4; mine = 0} $$2 == "expected" {mine = $$4 == want} $$2 == "brokers" {mine = 0} $$2 == "faults" {exit}'
+# Lists the built-in targets on NATS that have the given expected verdict. It needs ./outboxtest and jq.
+on_nats = ./outboxtest list --json - 2>/dev/null | jq -r '.targets[] | select(.expected == "$(1)" and .brokers == null) | .name'
 
 .DEFAULT_GOAL := help
 
@@ -172,12 +171,11 @@ bench: ## print the speed benchmarks as ratios; docs/internals/benchmarks.md exp
 	@echo '== Trials to the first violation: make bench-search, which takes longer than all of this'
 
 .PHONY: bench-sweeps
-bench-sweeps: build ## seconds, processor seconds and process starts of a whole sweep, for each of SWEEPS
+bench-sweeps: build ## seconds, processor seconds and process starts of a whole sweep, for each of SWEEPS; needs jq
 	@set -e; result=$$(mktemp); trap 'rm -f "$$result"' EXIT; for target in $(SWEEPS); do \
 		: > "$$result"; \
 		bash -c 'TIMEFORMAT="  %0R s; processor: %0U s, and %0S s in the kernel"; time ./outboxtest run "$$0" --evidence --json "$$1" 2>/dev/null | sed -n 1p' "$$target" "$$result"; \
-		awk '/"starts": / { seen = 1 } seen && /"total": / { starts = $$2 + 0 } \
-			seen && /"kills": / { kills = $$2 + 0; printf "  %d process starts for %d kills: %.2f for each kill\n", starts, kills, starts / (kills ? kills : 1); exit }' "$$result"; \
+		jq -r '.starts // empty | "  \(.total) process starts for \(.kills) kills: \(100 * .total / ([.kills, 1] | max) | round / 100) for each kill"' "$$result"; \
 	done
 
 .PHONY: bench-quick
@@ -200,7 +198,7 @@ simulate: ## judge OUTBOXES drawn outboxes from SEED in virtual time; none may g
 	go test -count=1 -short -v -timeout 0 ./test/simulator -outboxes $(OUTBOXES) -rapid.seed $(SEED)
 
 .PHONY: soak
-soak: build ## sweep every reference on NATS and run SOAK random scenarios from SEED; all must pass
+soak: build ## sweep every reference on NATS and run SOAK random scenarios from SEED; all must pass; needs jq
 	@set -e; references=$$($(call on_nats,pass)); \
 	[ -n "$$references" ] || { echo "outboxtest list names no reference"; exit 1; }; \
 	status=0; for reference in $$references; do \
@@ -209,7 +207,7 @@ soak: build ## sweep every reference on NATS and run SOAK random scenarios from 
 	done; exit $$status
 
 .PHONY: replays
-replays: build ## find the failures of each mutant on NATS (or of MUTANTS), and replay each REPLAYS times
+replays: build ## find the failures of each mutant on NATS (or of MUTANTS), and replay each REPLAYS times; needs jq
 	@set -e; dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; trap 'exit 130' INT TERM; \
 	mutants='$(MUTANTS)'; [ -n "$$mutants" ] || mutants=$$($(call on_nats,fail)); \
 	[ -n "$$mutants" ] || { echo "outboxtest list names no mutant"; exit 1; }; \
