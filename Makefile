@@ -137,8 +137,12 @@ install-check: ## install the module and use it from outside, as users do
 	.ci/install-check
 
 .PHONY: lint
-lint: ## the linters of .golangci.yml, which include go vet; actionlint; and the complexity of new code
+lint: ## the linters of .golangci.yml, which include go vet; actionlint; and stricter rules for new code
 	.ci/lint
+
+.PHONY: vulnerabilities
+vulnerabilities: ## known vulnerabilities that the code can reach, by govulncheck; needs Go's online database
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
 
 .PHONY: fuzz
 fuzz: ## fuzz every decoder and file format for FUZZTIME each
@@ -216,7 +220,7 @@ replays: build ## find the failures of each mutant on NATS (or of MUTANTS), and 
 		for scenario in "$$dir"/failures/$$mutant-*.yaml targets/violations/$$mutant-*.yaml; do \
 			[ -e "$$scenario" ] || continue; \
 			./outboxtest replay "$$scenario" --times $(REPLAYS) --out "$$dir/replays" --json "$$dir/replay.json" >"$$dir/replay.txt" 2>"$$dir/errors.txt" || [ $$? -lt 3 ] || { cat "$$dir/errors.txt"; exit 1; }; \
-			again=$$(awk '/^  "(failed|unclaimed)":/ {n += $$2} END {print n + 0}' "$$dir/replay.json"); \
+			again=$$(jq '.failed + (.unclaimed // 0)' "$$dir/replay.json"); \
 			sed -n "1s|^[A-Z]*  [^ ]*/|$$again/$(REPLAYS) |p" "$$dir/replay.txt" | tee -a "$$dir/replayed"; \
 			sed -n '/^faults:/,$$p' "$$scenario"; \
 		done; \

@@ -10,8 +10,11 @@ jobs:
   tests:
     uses: ./.github/workflows/ci.yml
 
+  vulnerabilities:
+    uses: ./.github/workflows/vulnerabilities.yml
+
   release:
-    needs: tests
+    needs: [tests, vulnerabilities]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     permissions:
@@ -27,7 +30,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6.0.0
         with:
-          go-version-file: go.mod
+          go-version: "1.26" # go.mod names the oldest version that works, which lacks the security fixes
+          check-latest: true
       - run: sudo apt-get update && sudo apt-get install -y gcc-aarch64-linux-gnu
       # It also tests the archive and the image. Nothing is published unless both find a lost event.
       - run: make release
