@@ -95,25 +95,25 @@ func (w *watcher) awaitEventsOrRestart(ctx context.Context, orders []infer.Order
 func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patience time.Duration) (seen infer.Seen, err error) {
 	begin, changedAt, count := time.Now(), time.Now(), 0
 	beginOnClock, publishedAt, messageCount := w.live.Elapsed(), begin, 0
-	look := func() (isQuiet bool, err error) {
+	look := func() (err error) {
 		if seen, err = w.read(ctx, orders); err != nil {
-			return false, err
+			return err
 		}
 		if len(seen.Messages) > messageCount && time.Since(begin) < outlook.SettlingTime { // the relay may still be at the orders of the search
 			publishedAt, messageCount = time.Now(), len(seen.Messages)
 		}
 		if n := countActivity(seen); n != count {
-			changedAt, count, w.found.Keys = time.Now(), n, seen.Infer(w.found.Place.ID != "")
+			count, w.found.Keys = n, seen.Infer(w.found.Place.ID != "")
+			changedAt = time.Now() // our own work may be slow, and is no rest of the service
 		}
-		return time.Since(changedAt) >= quietTime, nil
+		return nil
 	}
 	maySkip := func() bool { return !w.found.Handlers.AreKnown() }
 	err = w.awaitRelay(ctx, patience, maySkip, func() (bool, error) {
-		isQuiet, err := look()
-		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come
+		err := look()
 		waited := time.Since(begin)
 		isInVain := w.isWaitInVain(seen, time.Since(publishedAt), time.Since(changedAt)) || w.isUnpolled(seen, waited, w.live.Elapsed()-beginOnClock)
-		return w.found.OrdersWithEvent == len(orders) || areRowsMarked || isInVain, err
+		return w.found.OrdersWithEvent == len(orders) || hasSentAllRows(w.found.Keys, seen, time.Since(changedAt)) || isInVain, err
 	})
 	if w.found.Delay = time.Since(begin); err != nil || w.found.OrdersWithEvent == 0 {
 		return seen, err
@@ -122,10 +122,19 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patienc
 		return seen, err
 	}
 	err = w.awaitConsumers(ctx, func() (infer.Seen, error) {
-		_, err := look()
+		err := look()
 		return seen, err
 	}, w.lacksEffects)
 	return seen, err
+}
+
+// hasSentAllRows reports whether no further event will come. A claim looks like a mark, and the messages so far may belong to the orders
+// of the search. So a short rest counts only with a message for each row.
+func hasSentAllRows(k infer.Keys, seen infer.Seen, quietFor time.Duration) bool {
+	if k.Pending.Value == "" || len(seen.Messages) < len(seen.Orders) {
+		return false
+	}
+	return quietFor >= usualPollTime || quietFor >= quietTime && len(seen.Messages) >= k.OutboxRowCount
 }
 
 // isWaitInVain reports whether a topic, TLS or the destination is missing, or whether the service has handlers.

@@ -34,6 +34,8 @@ type Keys struct {
 	Unchecked string
 	// OrdersWithEvent is the number of orders that a message has named.
 	OrdersWithEvent int
+	// OutboxRowCount includes the rows that other requests have added.
+	OutboxRowCount int
 }
 
 // event is a message, or an element of a message, that names one of the orders.
@@ -109,6 +111,7 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 	if k.Pending.Value == "" {
 		k.Pending = cmp.Or(s.pendingBehindCursor(rows), k.Pending)
 	}
+	k.OutboxRowCount = len(s.inserts(func(c Change) bool { return len(outbox) > 0 && c.Definition == outbox[0].Definition }))
 	k.Each, k.Alarm = each, s.alarm(outbox, k.Pending.Value)
 	messages := split(s.Messages, k.Each.Value)
 	n, isEvent := s.findEvents(rows, outbox, messages, k.Each.Value)
