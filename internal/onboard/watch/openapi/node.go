@@ -74,6 +74,9 @@ func (n node) resolve() node {
 		}
 		n = next
 	}
+	if ref := n.text("$ref"); ref != "" && n.file.source.brokenReference == "" {
+		n.file.source.brokenReference = ref
+	}
 	return n
 }
 

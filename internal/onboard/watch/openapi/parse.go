@@ -42,6 +42,16 @@ type Document struct {
 	TokenPrefix string
 	// HasBasicLogin means that each request carries the user's name and password.
 	HasBasicLogin bool
+
+	source *source
+}
+
+// BrokenReference returns the first $ref that a route or a request has needed so far and that could not be followed, or "".
+func (d Document) BrokenReference() string {
+	if d.source == nil {
+		return ""
+	}
+	return d.source.brokenReference
 }
 
 // Read reads a document from a file. It follows references only to other files of the folder.
@@ -67,7 +77,8 @@ type source struct {
 	bytesLeft  int64
 	fileByName map[string]*file
 	// err is about the first referenced file that could not be read.
-	err error
+	err             error
+	brokenReference string
 }
 
 func newSource(folder fs.FS) *source {
@@ -146,7 +157,7 @@ func (s *source) parse(text []byte, name string) (Document, error) {
 	if root.get("paths").object() == nil {
 		return Document{}, ErrNoDocument
 	}
-	d := Document{Bases: basesOf(root), Routes: routesOf(root)}
+	d := Document{Bases: basesOf(root), Routes: routesOf(root), source: s}
 	d.readSchemes(root.get("components").get("securitySchemes"))
 	d.readSchemes(root.get("securityDefinitions"))
 	for _, r := range d.Routes { // a service that checks the header by itself declares no scheme

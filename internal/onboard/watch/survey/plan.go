@@ -19,7 +19,7 @@ type Plan struct {
 	Steps []manifest.Request
 	// Requests begins with the one that creates an order, and is empty if no route was seen to do that.
 	Requests []manifest.Request
-	// LeftOut has sentences on the other writing routes. Warnings are about those that change the orders without an event.
+	// LeftOut has sentences on the other writing routes. Warnings are about those that change the orders without an event, and about the document.
 	LeftOut, Warnings []string
 	// Refused takes the place of the requests. It ends with the likeliest request for an order, and Refusal is the service's answer to that.
 	Refused []manifest.SetupStep
@@ -96,7 +96,20 @@ func (s *survey) plan(routes []*openapi.Route) (p Plan) {
 		p.IsRequestWrong = refused.Status >= http.StatusBadRequest && refused.Status < http.StatusInternalServerError
 	}
 	s.listLeftOut(&p, place, used)
+	p.nameBrokenReference(s.Document.BrokenReference())
 	return p
+}
+
+// nameBrokenReference tells the user why a route or a field may be missing.
+func (p *Plan) nameBrokenReference(ref string) {
+	text := fmt.Sprintf("OpenAPI document's $ref %.200q could not be followed, so a request may be wrong or missing", ref)
+	switch {
+	case ref == "":
+	case len(p.Requests) > 0:
+		p.Warnings = append(p.Warnings, "The "+text+".")
+	default:
+		p.Refusal = cmp.Or(p.Refusal, "added no row for any route") + "; the " + text
+	}
 }
 
 // listLeftOut only counts the routes that were not tried, and most of a large document's refused ones.
