@@ -12,7 +12,11 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/host/goclock"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
+
+// libcPattern matches the file of glibc or musl. Our library does nothing in a process that has neither.
+var libcPattern = lazyregexp.New(`/(libc[.-]|ld-musl)`)
 
 // Inspector finds the processes that would not follow a skip. It is not safe for concurrent use.
 type Inspector struct {
@@ -59,7 +63,7 @@ func (c *Clock) whyNotOnClock(pid int) string {
 	lacksLibrary := name + " is a static binary, or was started without LD_PRELOAD"
 	build, notGo := buildinfo.ReadFile(dir + "/exe")
 	// The library and package follow each map the page once, and a program that uses cgo has both.
-	switch hasLibrary := bytes.Contains(mappings, []byte(ShippedName)); {
+	switch hasLibrary := bytes.Contains(mappings, []byte(ShippedName)) && libcPattern.MatchString(string(mappings)); {
 	case notGo != nil && pageCount == 0:
 		return lacksLibrary
 	case notGo != nil, isGoTool(build):

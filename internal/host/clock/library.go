@@ -79,7 +79,7 @@ func Compile(ctx context.Context, compiler, path string) error {
 	if _, err := exec.LookPath(argv[0]); err != nil {
 		return fmt.Errorf("its library needs a C compiler once, and %s was not found: install gcc, or use an archive from make release", argv[0])
 	}
-	cmd := exec.CommandContext(ctx, argv[0], append(argv[1:], "-O2", "-shared", "-fPIC", "-nostdlib", "-fno-stack-protector", "-Wl,-Bsymbolic-functions",
+	cmd := exec.CommandContext(ctx, argv[0], append(argv[1:], "-O2", "-shared", "-fPIC", "-nostdlib", "-fno-stack-protector", "-Wl,-Bsymbolic-functions,-z,lazy",
 		"-x", "c", "-", "-x", "none", "-o", path, "-ldl", "-lgcc")...)
 	cmd.Stdin = strings.NewReader(source)
 	if output, err := cmd.CombinedOutput(); err != nil {

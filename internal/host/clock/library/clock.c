@@ -120,7 +120,11 @@ static int real_clock_gettime(clockid_t id, struct timespec *t) {
 	return fast_clock_gettime ? fast_clock_gettime(id, t) : (int)with_errno(raw_syscall(SYS_clock_gettime, id, (long)t, 0, 0, 0, 0));
 }
 
+#pragma weak getenv
+
 __attribute__((constructor)) static void map_page(void) {
+	// A position-independent Go program has a loader, but no C library. It calls nothing here, so no other name is looked up.
+	if (!getenv) return;
 	int saved_errno = errno;
 	const char *path = getenv("OUTBOXTEST_CLOCK"), *report = getenv("OUTBOXTEST_CLOCK_REPORT");
 	is_threaded_server = getenv("OUTBOXTEST_CLOCK_THREADED") != NULL;
