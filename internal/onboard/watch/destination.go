@@ -28,7 +28,7 @@ func (in *Init) mayChangeKind(attempts []isolate.Attempt) bool {
 // if isFinal is true, and otherwise to a broker.
 func (in *Init) refusedDestination(attempts []isolate.Attempt, isFinal bool) (isolate.Attempt, bool) {
 	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
-		if isCall := isFinal && faults.Role(a.Role).Base() == faults.Consumer; isCall || isTelemetry(a) {
+		if isCall := isFinal && faults.Role(a.Role).Base() == faults.Consumer; isCall || a.IsTelemetry() {
 			return false
 		}
 		d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol && !d.MayBeCache })
@@ -38,11 +38,6 @@ func (in *Init) refusedDestination(attempts []isolate.Attempt, isFinal bool) (is
 		return isolate.Attempt{}, false
 	}
 	return attempts[i], true
-}
-
-// isTelemetry goes by the ports of OpenTelemetry, Datadog, Zipkin and Jaeger. Their exporters often connect before a broker's client does.
-func isTelemetry(a isolate.Attempt) bool {
-	return slices.Contains([]int{4317, 4318, 8126, 9411, 14268}, a.Port)
 }
 
 // finalDestination returns the kind to try for a service whose events were not seen, and what suggests that kind. The
