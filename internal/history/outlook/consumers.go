@@ -20,6 +20,8 @@ type consumers struct {
 	lastFaultAt    time.Duration
 	statements     polls
 	requeues       requeues
+	// lastRowsAt is when a statement of a consumer last returned or changed rows of a table.
+	lastRowsAt time.Duration
 	// applyDelay is the time from a consumer's acknowledgement to its effect in the fault-free run. It is 0 unless
 	// the consumers apply events from an inbox table.
 	applyDelay time.Duration
@@ -55,7 +57,7 @@ func (c *consumers) observe(e *history.Event) {
 	}
 	w := e.Wire
 	if w != nil && w.What == history.WireReply && c.guests.IsLinkBetween(w.Link, faults.Consumer, faults.Postgres) {
-		c.statements.add(e.At, w) // unlike a relay's, a consumer's handshakes count too
+		c.observeStatement(e.At, w)
 	}
 	if w == nil || !c.guests.IsLinkBetween(w.Link, faults.Consumer, faults.Broker) {
 		return
@@ -73,6 +75,13 @@ func (c *consumers) observe(e *history.Event) {
 		c.lastDeliveryAt, c.isRead[w.Consumer] = e.At, true
 	case label.KindOf(w.Label) == label.KindAck:
 		c.lastAckAtByInstance[instance] = e.At
+	}
+}
+
+func (c *consumers) observeStatement(at time.Duration, reply *history.Wire) {
+	c.statements.add(at, reply) // unlike a relay's, a consumer's handshakes count too
+	if reply.Rows > 0 && label.Of(reply.Label).HasObject() {
+		c.lastRowsAt = at
 	}
 }
 

@@ -25,22 +25,31 @@ func (p Pace) CanProbeOnClock(d time.Duration, room ClockRoom) bool {
 
 // Passage chooses the steps of one trial. The zero value is ready to use.
 type Passage struct {
-	// workedAt is the publisher's last work before the last long step.
+	// workedAt is the last work before the last long step.
 	workedAt   time.Duration
 	shortSteps int
 }
 
 // NextStep returns the next step of a passage that lasts for the time total.
 //
-// A few short steps come first if the publisher has just worked. A client sleeps briefly within a publish, to collect a batch or
+// A few short steps come first if a hop has just worked. A client sleeps briefly within a publish or a call, to collect a batch or
 // before it reconnects. A long step would turn that sleep into a timeout, and use up one of the row's attempts.
 func (s *Passage) NextStep(p Pace, total time.Duration, room ClockRoom) time.Duration {
 	const shortSteps, shortStep = 4, 500 * time.Millisecond
-	step, workedAt := min(total/minSteps+1, max(room.LongestStep, total/maxQuickSteps)), p.fold.relays.lastWorkAt
-	if workedAt != s.workedAt && s.shortSteps < shortSteps {
+	step, workedAt := min(total/minSteps+1, max(room.LongestStep, total/maxQuickSteps)), p.lastWorkAt()
+	if workedAt > s.workedAt && s.shortSteps < shortSteps {
 		s.shortSteps++
 		return min(step, shortStep)
 	}
 	*s = Passage{workedAt: workedAt}
 	return step
+}
+
+// lastWorkAt counts a consumer's work only while an effect is missing, because a heartbeat would cost short steps for ever.
+func (p Pace) lastWorkAt() time.Duration {
+	f := p.fold
+	if len(f.ledgers.effects.missing) == 0 {
+		return f.relays.lastWorkAt
+	}
+	return max(f.relays.lastWorkAt, f.consumers.lastDeliveryAt, f.consumers.lastRowsAt)
 }
