@@ -29,7 +29,7 @@ func TestOrdersPileUpWhileTheRelaysAreHeld(t *testing.T) {
 			t.Fatalf("%s: %s", name, judgementText(v))
 		}
 		var claimed []int64
-		for _, e := range v.History {
+		for _, e := range v.History[history.NewView(v.History).Call("o2").Seq:] {
 			if w := e.Wire; w != nil && w.Label == "select outbox" && w.What == history.WireReply {
 				claimed = append(claimed, w.Rows)
 			}
@@ -40,7 +40,8 @@ func TestOrdersPileUpWhileTheRelaysAreHeld(t *testing.T) {
 				restarts += count.Processes
 			}
 		}
-		if !slices.Contains(claimed, 2) || restarts != c.restarts { // a publish that times out is claimed again
+		// The hold uses up the time of the relay's batch. After half a second, the relay leaves the second row to a further claim.
+		if slices.Index(claimed, 2) != 0 || restarts != c.restarts {
 			t.Errorf("%s: the claims found %v rows after %d restarts, want both orders at once after %d", name, claimed, restarts, c.restarts)
 		}
 	}

@@ -60,7 +60,7 @@ func TestBulkPlacesPaddedOrdersWithEveryKindOfApp(t *testing.T) {
 			needsPadding(&target)
 			target.Claims = []string{properties.PerCustomerOrder}
 			v, err := prepareRun(t, borrowSession(t), target).try(t.Context(), 0, parseScenario(t, "pace: batch\nworkload: [{bulk: {orders: 20, customers: 4, padding: 70000}}]"))
-			wantViolated(t, v, err, warningOfRetry(v.Judgement)...)
+			wantViolated(t, v, err)
 			if c := story.CatchUpOf(v.History); c == nil || c.Events != 20 || c.PerSecond <= 0 {
 				t.Errorf("the catch-up is %v, want one of 20 events", c)
 			}
@@ -77,17 +77,6 @@ func TestBulkPlacesPaddedOrdersWithEveryKindOfApp(t *testing.T) {
 			}
 		})
 	}
-}
-
-// warningOfRetry returns one-owner if the judgement has that warning. On a busy machine, a large event outlasts the reference's
-// timeout for an acknowledgement, and the relay rightly sends it again.
-func warningOfRetry(j properties.Judgement) []string {
-	for _, r := range j.Results {
-		if r.Property == properties.OneOwner && r.Warning {
-			return []string{r.Property}
-		}
-	}
-	return nil
 }
 
 // wantCustomersInTurn checks that each order was sent after the same customer's previous order had been answered with ok.

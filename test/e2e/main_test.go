@@ -292,7 +292,8 @@ func violations(r *run) (all []report.Violation) {
 // wantViolated checks that a trial has a verdict, and violates these properties and no others.
 func wantViolated(t *testing.T, v triage.Trial, err error, want ...string) {
 	t.Helper()
-	if err != nil || !v.AllFaultsFired() || v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(triage.ViolatedProperties(v.Judgement), want) {
+	hasVerdict := err == nil && v.AllFaultsFired() && v.Judgement.Verdict != properties.UnknownResult
+	if !hasVerdict || !violatesExactly(v, want) {
 		t.Errorf("%v: %s, violated %v, want %v: %v\n%s", v.Scenario.Faults, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), want, err, judgementText(v))
 	}
 }
