@@ -62,11 +62,13 @@ func (p probeRules) dueTimesInRows(first probe) (list []dueTime) {
 	return list
 }
 
+func outlastsLeases(p history.Probe) bool { return p.Moved >= LongestLease }
+
 // SparedKeyTime returns the time to live up to which a time probe leaves a key in Redis alone. A living process may keep
 // renewing a short key, as a heartbeat, and real time would never end that. Once the time has moved by a lease, all keys are such.
 func SparedKeyTime(p history.Probe) time.Duration {
 	switch {
-	case p.Moved >= LongestLease:
+	case outlastsLeases(p):
 		return LongestLease
 	case p.SparesLocks:
 		return LongestRealWait
@@ -81,7 +83,7 @@ func (f *Fold) mayDeposeLivingLeader(role faults.Role) bool {
 }
 
 func (p probeRules) dueTimesInServices(first probe) (list []dueTime) {
-	if first.OnClock || first.Moved >= LongestLease { // the clock has ended every lease
+	if first.OnClock || outlastsLeases(first.Probe) { // the clock has ended every lease
 		return nil
 	}
 	for _, s := range first.Services {
