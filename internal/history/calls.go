@@ -9,8 +9,10 @@ import (
 // What a consumer sends to a further destination is a call. It is an effect of an event, and no event itself.
 
 // IsLinkOfCalls reports whether the link leads from a consumer's own process to a further destination.
-func IsLinkOfCalls(link string) bool {
-	return ExactServerOf(link).DestinationName() != "" && RoleOf(link) == faults.Consumer
+func IsLinkOfCalls(link string) bool { return makesCallsOn(ProgramOf(link), link) }
+
+func makesCallsOn(program faults.Role, link string) bool {
+	return ExactServerOf(link).DestinationName() != "" && program.Base() == faults.Consumer
 }
 
 // IsCall reports whether the exchange is a consumer's request or mail, and no lookup.

@@ -83,11 +83,9 @@ func ProgramBehind(w *Wire) faults.Role {
 func RoleBehind(w *Wire) faults.Role { return ProgramBehind(w).Base() }
 
 // IsOfCalls reports whether the event passes between a consumer and a further destination.
-func IsOfCalls(w *Wire) bool {
-	return ExactServerOf(w.Link).DestinationName() != "" && RoleBehind(w) == faults.Consumer
-}
+func IsOfCalls(w *Wire) bool { return makesCallsOn(ProgramBehind(w), w.Link) }
 
 // PassesBetween is [IsLinkBetween] for the event's [ProgramBehind].
 func PassesBetween(w *Wire, role faults.Role, server faults.Server) bool {
-	return isOfRole(ProgramBehind(w), role) && ServerOf(w.Link) == server && !IsOfCalls(w)
+	return isWorkBetween(ProgramBehind(w), w.Link, role, server)
 }

@@ -39,5 +39,10 @@ func ExactServerOf(link string) faults.Server {
 // IsLinkBetween reports whether the link connects an instance of the role, or of one consumer program, to the server. A
 // consumer's calls do not go to the broker.
 func IsLinkBetween(link string, role faults.Role, server faults.Server) bool {
-	return isOfRole(ProgramOf(link), role) && ServerOf(link) == server && !IsLinkOfCalls(link)
+	return isWorkBetween(ProgramOf(link), link, role, server)
+}
+
+// isWorkBetween is [IsLinkBetween] for what one program does on the link. That may be a guest of the link's process.
+func isWorkBetween(program faults.Role, link string, role faults.Role, server faults.Server) bool {
+	return isOfRole(program, role) && ServerOf(link) == server && !makesCallsOn(program, link)
 }
