@@ -44,7 +44,7 @@ func (t *trial) startControls(ctx context.Context) (stop func()) {
 		}))
 	}
 	if hasOwnEffects {
-		readers.Go(c.holdEvents(ctx, history.StopAtDelivery, func(_ faults.Link, kind label.Kind) bool { return kind == label.KindDeliver || kind == label.KindGet }))
+		readers.Go(c.holdEvents(ctx, history.StopAtDelivery, func(_ faults.Link, kind label.Kind) bool { return kind.MayDeliver() }))
 	}
 	return func() {
 		cancel()

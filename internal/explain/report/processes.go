@@ -27,7 +27,7 @@ func deliversEventTo(w *history.Wire, role faults.Role) bool {
 		return false
 	}
 	kind := label.KindOf(w.Label)
-	return (kind == label.KindDeliver || kind == label.KindGet) && history.ProgramBehind(w) == role
+	return kind.MayDeliver() && history.ProgramBehind(w) == role
 }
 
 // UnjudgedProcessLines returns a sentence for each process that was not started, or whose subscription was not judged.

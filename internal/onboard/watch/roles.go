@@ -8,7 +8,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
-	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -30,7 +29,7 @@ func (w *watcher) noteRoles(seen infer.Seen) {
 	}
 	f.hasConsumerRelayed = len(seen.ConsumerMessages) > 0 && isPolledOutbox(faults.Consumer)
 	hasReceived := history.NewView(w.live.History()).ExchangesAsSent().Any(func(x *history.Exchange) bool {
-		return x.Role() == faults.Relay && (x.Kind == label.KindDeliver || x.Kind == label.KindGet)
+		return x.Role() == faults.Relay && x.Kind.MayDeliver()
 	})
 	f.hasRelayPublished, f.hasRelayReceived = len(seen.RelayMessages) > 0, hasReceived
 	f.isRelayOnlySubscriber = hasReceived && !f.hasRelayPublished && !isPolledOutbox(faults.Relay)

@@ -87,7 +87,7 @@ func (t *traffic) observe(o wire.Observation) {
 	if recorder.IsPublish(o) {
 		t.messageCount++
 	}
-	isDelivery := l.Kind() == label.KindDeliver || l.Kind() == label.KindGet
+	isDelivery := l.Kind().MayDeliver()
 	switch m := o.Event.Message; {
 	case slices.Contains([]string{wire.Held, wire.Answered, wire.Released, wire.Dropped}, o.Kind): // a message counts when it is forwarded
 	case m != nil && recorder.IsPublish(o) && len(t.messages) < t.messageLimit:

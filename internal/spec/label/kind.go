@@ -161,6 +161,9 @@ func (l Label) kindByFirstWords() Kind {
 // IsPublish reports whether the request publishes a message, which need not be an event.
 func (k Kind) IsPublish() bool { return k == KindPublish || k == KindPublishOther }
 
+// MayDeliver reports whether the exchange can bring a consumer a message, as a push or in its reply.
+func (k Kind) MayDeliver() bool { return k == KindDeliver || k == KindGet }
+
 // SettlesDelivery reports whether a consumer acknowledges a message, or hands it back to the broker.
 func (k Kind) SettlesDelivery() bool {
 	return k == KindAck || k == KindNack || k == KindNak || k == KindReject || k == KindTerm

@@ -88,7 +88,7 @@ func (r *Reader) readTraffic(e history.Event) {
 	if e.Wire.What == history.WireRequest || e.Wire.What == history.WireOneWay {
 		batches.observe(kind)
 	}
-	if kind != label.KindDeliver && kind != label.KindGet {
+	if !kind.MayDeliver() {
 		return
 	}
 	for _, old := range r.Recorder.OldEventsOf(e.Wire) { // without them, their commits would count for another event

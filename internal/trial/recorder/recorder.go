@@ -279,7 +279,7 @@ func (r *Recorder) toWireEvent(o wire.Observation) (w *properties.Wire, eventTyp
 		if store := r.At(o.Link.Server).keyValueStore; store != nil {
 			w.Bucket, w.TTL = store.BucketOf(m)
 		}
-		if kind := label.KindOf(o.Label); kind == label.KindPublish || kind == label.KindDeliver || kind == label.KindGet {
+		if kind := label.KindOf(o.Label); kind == label.KindPublish || kind.MayDeliver() {
 			var events []properties.Carried
 			events, eventTypes = r.At(o.Link.Server).eventsWithTypesIn(m)
 			w.Carry(events)

@@ -20,7 +20,7 @@ func HoldEvents(b *wire.Board, publisher faults.Role, guests history.Guests, sta
 		return b.HoldPublishes(publisher, guests.In(string(publisher)).Calls...)
 	}
 	return b.HoldMessages(func(link faults.Link, kind label.Kind, _ *frame.Message) bool {
-		return guests.Runs(link.String(), faults.Consumer) && (kind == label.KindDeliver || kind == label.KindGet)
+		return guests.Runs(link.String(), faults.Consumer) && kind.MayDeliver()
 	})
 }
 
