@@ -9,6 +9,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
+const (
+	standInMark = "not-a-secret"
+	// StandIn replaces a secret that a trial does not need. It is never taken for one.
+	StandIn = standInMark + "-only-for-outboxtest"
+)
+
 // nameClass is what a name says about its value. A later class is more likely to be a secret.
 type nameClass int
 
@@ -28,7 +34,7 @@ var (
 		`(API|ACCESS|SECRET|PRIVATE|AUTH)_?KEYS?)$`)
 	possibleName = lazyregexp.New(`SECRET|PASSW|TOKEN|(^|_)(KEYS?|AUTH|AUTHENTICATION|SESSION|SESSIONID|SIG|SIGNATURE|SALT|PEPPER|PRIVATE)(_|$)`)
 
-	placeholder  = lazyregexp.New(`(?i)^(|true|false|null|none|yes|no|on|off|\d{1,3}|\*+|bearer|basic|outboxtest|string!?)$|not-a-secret`)
+	placeholder  = lazyregexp.New(`(?i)^(|true|false|null|none|yes|no|on|off|\d{1,3}|\*+|bearer|basic|outboxtest|string!?)$|` + standInMark)
 	filePath     = lazyregexp.New(`^(\.{1,2}/|~/|/[a-z._-]+/)\S*$|^[\w./-]+\.(pem|key|json|crt|p12|jks|txt)$`)
 	identifier   = lazyregexp.New(`^(?:[A-Z]?[a-z]+\d{0,2}[_.:/ -]?)+$|^[A-Z_]+$`)
 	alphanumeric = lazyregexp.New(`[A-Za-z0-9]{10,}`)
@@ -75,7 +81,7 @@ func isSecretSetting(name, value string) bool {
 // isPlaceholder reports whether a value is a switch, or one that outboxtest has made up.
 func isPlaceholder(value string) bool {
 	password, isLogin := basicPassword(value)
-	return placeholder.MatchString(value) || isLogin && strings.Contains(strings.ToLower(password), "not-a-secret")
+	return placeholder.MatchString(value) || isLogin && strings.Contains(strings.ToLower(password), standInMark)
 }
 
 // basicPassword decodes the credentials of HTTP's basic authentication.

@@ -11,8 +11,8 @@ import (
 
 const (
 	portTemplate = "{{.Port}}"
-	standIn      = "not-a-secret-only-for-outboxtest"
-	secretName   = `(?i)secret|pass|pwd|token|key|credential|salt|pepper|private|auth$`
+	// secretName is wider than the names of package secret. A needless stand-in rarely does harm, but a needless mask garbles a report.
+	secretName = `(?i)secret|pass|pwd|token|key|credential|salt|pepper|private|auth$`
 	// aboutSecretName matches a name that has such a word, and whose value is no secret.
 	aboutSecretName = `(?i)(routing|binding|partition).?key|serializer$|[_.-](ttl|expir[a-z]*(_in|_time)?|lifetime|timeout|ms|seconds|minutes|hours|days|length|rounds|algorithm|header|prefix|issuer|audience|realm|topic|queue|url|uri|host|port|path|file)$`
 )
@@ -63,17 +63,17 @@ func (p patterns) standInFor(name, value string) string {
 	case isToFillIn && strings.Contains(value, "hex"):
 		return fill("0123456789abcdef", 2*usualKeySize)
 	case isToFillIn && p.matches(`(?i)jwt`, name): // HS512 needs this much
-		return base64.StdEncoding.EncodeToString([]byte(fill(standIn, 2*usualKeySize)))
+		return base64.StdEncoding.EncodeToString([]byte(fill(secret.StandIn, 2*usualKeySize)))
 	case isToFillIn:
-		return base64.StdEncoding.EncodeToString([]byte(fill(standIn, usualKeySize)))
-	case len(value) < len(standIn):
-		return standIn
+		return base64.StdEncoding.EncodeToString([]byte(fill(secret.StandIn, usualKeySize)))
+	case len(value) < len(secret.StandIn):
+		return secret.StandIn
 	case p.matches(`^[0-9a-fA-F]+$`, value):
 		return fill("0123456789abcdef", len(value))
 	case err == nil:
-		return base64.StdEncoding.EncodeToString([]byte(fill(standIn, len(decoded))))
+		return base64.StdEncoding.EncodeToString([]byte(fill(secret.StandIn, len(decoded))))
 	}
-	return fill(standIn, len(value))
+	return fill(secret.StandIn, len(value))
 }
 
 // notePrivateValues notes the secrets of a file of variables, because a compose file may put them into any variable or argument.
