@@ -32,7 +32,7 @@ func ReadVariables(path string) (map[string]string, error) {
 	for _, match := range bracedVariablePattern.FindAllSubmatch(text, -1) {
 		isBraced[string(match[1])] = true
 	}
-	err = addVariables(env, path, func(name string) (string, bool) {
+	err = parseVariables(env, path, text, func(name string) (string, bool) {
 		value, isInherited := os.LookupEnv(name)
 		if _, isEarlier := env[name]; isInherited || isEarlier || isBraced[name] {
 			return value, isInherited
@@ -56,9 +56,13 @@ func addVariables(env map[string]string, path string, lookup dotenv.LookupFn) er
 	if err != nil {
 		return err
 	}
+	return parseVariables(env, path, text, lookup)
+}
+
+func parseVariables(env map[string]string, path string, text []byte, lookup dotenv.LookupFn) error {
 	room := yamlfile.MaxFileBytes // values that repeat earlier ones could otherwise grow without end
 	silenceLoader()
-	err = dotenv.ParseWithFormat(bytes.NewReader(text), "", env, func(name string) (string, bool) {
+	err := dotenv.ParseWithFormat(bytes.NewReader(text), "", env, func(name string) (string, bool) {
 		if room -= len(env[name]); room < 0 {
 			return "", true
 		}
