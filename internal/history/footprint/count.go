@@ -246,7 +246,7 @@ func (t *tally) outcomeOf(e *event) Outcome {
 			o.Unkeyed = append(o.Unkeyed, effect)
 		case s.got > s.due && !effect.Verb.IsIdempotent():
 			o.Repeated, o.Times = append(o.Repeated, effect), max(o.Times, (s.got+s.due-1)/s.due)
-		case s.got >= s.due, s.isCovered, e.IsOvertaken, e.IsSuperseded && effect.Verb.IsIdempotent():
+		case s.got >= s.due, s.isCovered, e.MayHaveNoEffect, e.IsSuperseded && effect.Verb.IsIdempotent():
 		case t.hasReportedDecline(e, s):
 			if o.Instead = s.decline.line; s.decline.followsFault || t.accounts[uncounted(effect)].hasOnlyDeclines() {
 				o.Doubtful = append(o.Doubtful, effect)

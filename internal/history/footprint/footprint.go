@@ -35,8 +35,9 @@ type Event struct {
 	OrderNames []string
 	// IsSuperseded means that the order has changed again, so that a correct consumer may leave a status as it is.
 	IsSuperseded bool
-	// IsOvertaken means that the order has changed while the event waited, so that a correct consumer may do nothing for it.
-	IsOvertaken bool
+	// MayHaveNoEffect means that a correct consumer may do nothing for the event. Its order has changed while it waited, or a dump may
+	// have its effect already.
+	MayHaveNoEffect bool
 	// IsOld means that its order is from before the trial, so that it is not judged.
 	IsOld bool
 	// IsUncommitted is set only for handlers, whose events are the calls. No effect is due for such a call.

@@ -131,7 +131,7 @@ func TestOnlyAnIdempotentEffectEndsWithTheNextOperation(t *testing.T) {
 func TestAnOvertakenEventHasItsEffectAtMostOnce(t *testing.T) {
 	for steps, want := range map[string]string{"get 1": "1", "get 1; insert notes; get 1; insert notes": "2"} {
 		r := recordOf(strings.Split(steps, "; ")...)
-		r.Deliveries[0].IsOvertaken = true
+		r.Deliveries[0].MayHaveNoEffect = true
 		if got := describe(Count(r, footprintOf("insert notes"))); got != want {
 			t.Errorf("%s: got %s, want %s", steps, got, want)
 		}

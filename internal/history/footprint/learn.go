@@ -95,7 +95,7 @@ func (l *learner) timesOf(p proposal) int {
 // leastDelivered returns the events of a type that had no duplicate. A program with two subscriptions gets each event twice.
 func (x *index) leastDelivered(eventType string) []*event {
 	events := keep(x.events, func(e *event) bool { return e.Type == eventType })
-	if usual := keep(events, func(e *event) bool { return !e.IsOvertaken }); len(usual) > 0 {
+	if usual := keep(events, func(e *event) bool { return !e.MayHaveNoEffect }); len(usual) > 0 {
 		events = usual
 	}
 	least := slices.MinFunc(events, func(a, b *event) int { return a.deliveryCount - b.deliveryCount })

@@ -115,17 +115,6 @@ func (x *index) replay(r Record, onDelivery func(*event), onCommit func(transact
 	deliverUntil(math.MaxInt64)
 }
 
-// servesOldOrder reports whether a transaction names only an order from before the trial. A plain word counts only in a column that is
-// meant for an order, because an old order may be named like a product.
-func (x *index) servesOldOrder(tx transaction, isOld func(string) bool) bool {
-	return isOld != nil && tx.namesNothing() && slices.ContainsFunc(tx.writes, func(w write) bool {
-		return slices.ContainsFunc(w.Row, func(c outboxrow.Column) bool {
-			isOfNewRow := w.Kind == history.ChangeInsert && strings.ContainsFunc(c.Value, unicode.IsDigit) && strings.ContainsFunc(c.Value, unicode.IsLetter)
-			return (isOfNewRow || x.isOrderColumn(w.Definition, c.Name)) && isOld(c.Value)
-		})
-	})
-}
-
 func (x *index) isOrderColumn(t *outboxrow.Table, name string) bool {
 	isOwnKey := strings.EqualFold(t.BareName, x.orderTable) && slices.Contains(t.Key, name)
 	return isOwnKey || x.orderColumn.MatchName(name)

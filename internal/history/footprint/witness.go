@@ -13,7 +13,7 @@ import (
 // sums over the program's consumers, and isRead tells the query's tables.
 func Contradict(r Record, countByEvent map[string]int, consumerCount int, isRead func(table string) bool) string {
 	learned := keepEffects(Learn(r), func(_ string, e manifest.Effect) bool { return e.Verb == manifest.Insert && isRead(e.Table) })
-	events := keep(newTally(r, learned).events, func(e *event) bool { return len(learned.Of(e.Type)) > 0 && !e.IsOvertaken })
+	events := keep(newTally(r, learned).events, func(e *event) bool { return len(learned.Of(e.Type)) > 0 && !e.MayHaveNoEffect })
 	commits := keep(r.Commits, func(c Commit) bool {
 		return c.IsOwn && slices.ContainsFunc(c.Changes, func(c outboxrow.Change) bool { return c.Kind == history.ChangeInsert && learned.Names(c.Table) })
 	})

@@ -46,7 +46,7 @@ func (r *Reader) withOvertakenEvents(a *AppliedQuery, effects []properties.Effec
 	r.readDeliveries()
 	for _, d := range r.withOrderNames(r.deliveries.byProgram[a.Program]) {
 		for _, consumer := range r.Consumers {
-			if d.IsOvertaken && !slices.Contains(a.NamesOfOthers, consumer) && history.CountEffects(effects, d.ID, consumer) == 0 {
+			if d.MayHaveNoEffect && !slices.Contains(a.NamesOfOthers, consumer) && history.CountEffects(effects, d.ID, consumer) == 0 {
 				effects = append(slices.Clip(effects), properties.Effect{EventID: d.ID, Consumer: consumer, Count: 1})
 			}
 		}

@@ -141,7 +141,7 @@ func (r *Reader) withOrderNames(deliveries []footprint.Delivery) []footprint.Del
 		order := r.OrderToken(d.OrderNames[0])
 		list[i].OrderNames = []string{order, d.OrderNames[0], manifest.UUID(order), manifest.Number(order), rowIDByOrder[order]}
 		list[i].IsSuperseded = r.Operations.isSuperseded(tokenByEventID[d.ID])
-		list[i].IsOvertaken = r.Operations.isOvertaken(tokenByEventID[d.ID])
+		list[i].MayHaveNoEffect = r.Operations.isOvertaken(tokenByEventID[d.ID])
 	}
 	return list
 }

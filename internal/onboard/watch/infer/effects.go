@@ -142,7 +142,7 @@ func excuseOldOrders(deliveries []footprint.Delivery) {
 	ofNewOrders := keep(deliveries, hasNewRow)
 	for i, d := range deliveries {
 		if !hasNewRow(d) && slices.ContainsFunc(ofNewOrders, func(other footprint.Delivery) bool { return other.Type == d.Type }) {
-			deliveries[i].IsOvertaken = true
+			deliveries[i].MayHaveNoEffect = true
 		}
 	}
 }

@@ -67,7 +67,7 @@ func (s Seen) markOvertaken(deliveries []footprint.Delivery) {
 		for i, d := range deliveries {
 			if t.owns(d) && isUsual[d.Type] {
 				first := slices.IndexFunc(deliveries, func(other footprint.Delivery) bool { return other.Type == d.Type && t.owns(other) })
-				deliveries[i].IsOvertaken = d.ID == deliveries[first].ID
+				deliveries[i].MayHaveNoEffect = d.ID == deliveries[first].ID
 			}
 		}
 	}

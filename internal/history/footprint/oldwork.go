@@ -3,11 +3,26 @@ package footprint
 import (
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
+
+// A dump may hold unfinished work, which must not count for the events of a trial. If the record has its delivery, that is an event
+// with [Event.IsOld], and gets its own commits. This file finds the commits that have no delivery, by the order or the job that they name.
+
+// servesOldOrder reports whether a transaction names only an order from before the trial. A plain word counts only in a column that is
+// meant for an order, because an old order may be named like a product.
+func (x *index) servesOldOrder(tx transaction, isOld func(string) bool) bool {
+	return isOld != nil && tx.namesNothing() && slices.ContainsFunc(tx.writes, func(w write) bool {
+		return slices.ContainsFunc(w.Row, func(c outboxrow.Column) bool {
+			isOfNewRow := w.Kind == history.ChangeInsert && strings.ContainsFunc(c.Value, unicode.IsDigit) && strings.ContainsFunc(c.Value, unicode.IsLetter)
+			return (isOfNewRow || x.isOrderColumn(w.Definition, c.Name)) && isOld(c.Value)
+		})
+	})
+}
 
 // WithoutOldJobs returns the commits without the handlers' work for the jobs of a dump, which no delivery announces. Such a
 // transaction refers to a job that the commits have not added, and to none that they have.
