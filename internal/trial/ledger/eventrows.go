@@ -73,6 +73,7 @@ func (e eventRows) findOrders(commits [][]outboxrow.Change) (orderByName map[str
 		for _, c := range changes { // a retry may add a new row, and change only the old one
 			together = append(append(together, c.Orders...), orderByName[e.nameOf(c)])
 		}
+		inTransaction := ordersOfTokens(together)
 		for _, c := range changes {
 			if !c.Adds() || !slices.Contains(e.tables, c.Table) {
 				continue
@@ -81,7 +82,7 @@ func (e eventRows) findOrders(commits [][]outboxrow.Change) (orderByName map[str
 				return nil, false
 			}
 			if name := e.nameOf(c); name != "" {
-				orderByName[name] = onlyOrder(c.Orders, together)
+				orderByName[name] = onlyOrder(ordersOfTokens(c.Orders), inTransaction)
 			}
 		}
 	}
@@ -101,18 +102,20 @@ func (e eventRows) nameOf(c outboxrow.Change) string {
 	return ""
 }
 
-// onlyOrder goes by the first list of tokens that is about exactly one order.
-func onlyOrder(lists ...[]string) string {
-	for _, tokens := range lists {
-		var orders []string
-		for _, token := range tokens {
-			if _, order := manifest.SplitToken(token); order != "" && !slices.Contains(orders, order) {
-				orders = append(orders, order)
-			}
-		}
-		if len(orders) == 1 {
-			return orders[0]
-		}
+// onlyOrder returns "" unless the row belongs to exactly one order.
+func onlyOrder(inRow, inTransaction []string) string {
+	if owners := outboxrow.Owners(inRow, inTransaction); len(owners) == 1 {
+		return owners[0]
 	}
 	return ""
+}
+
+func ordersOfTokens(tokens []string) (orders []string) {
+	for _, token := range tokens {
+		if _, order := manifest.SplitToken(token); order != "" {
+			orders = append(orders, order)
+		}
+	}
+	slices.Sort(orders)
+	return slices.Compact(orders)
 }

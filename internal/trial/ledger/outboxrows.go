@@ -57,8 +57,7 @@ func findOutboxRows(transactions [][]outboxrow.Change, view *history.View, pendi
 	return outboxRows{transactions, added, view.Trial.OrderTable != "" && slices.Contains(tables, view.Trial.OrderTable)}
 }
 
-// rowsAddedWithOrders returns the rows of each order's first commit. A row that names no order belongs to the order only if
-// the commit has no other.
+// rowsAddedWithOrders returns the rows of each order's first commit.
 func rowsAddedWithOrders(transactions [][]outboxrow.Change) map[string][]outboxrow.Change {
 	added := map[string][]outboxrow.Change{}
 	for _, changes := range transactions {
@@ -68,12 +67,9 @@ func rowsAddedWithOrders(transactions [][]outboxrow.Change) map[string][]outboxr
 				named[order] = added[order] == nil
 			}
 		}
+		together := slices.Collect(maps.Keys(named))
 		for _, c := range changes {
-			owners := c.Orders
-			if len(owners) == 0 && len(named) == 1 {
-				owners = slices.Collect(maps.Keys(named))
-			}
-			for _, order := range owners {
+			for _, order := range outboxrow.Owners(c.Orders, together) {
 				if named[order] && c.Adds() {
 					added[order] = append(added[order], c)
 				}

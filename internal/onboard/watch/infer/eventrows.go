@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -18,15 +19,15 @@ type eventRows struct {
 func (s Seen) eventRowsOf(o OrderRows) eventRows {
 	ordersByTransaction := map[int][]string{}
 	for _, c := range keep(s.Changes, func(c Change) bool { return c.Definition == o.Table }) {
-		ordersByTransaction[c.Transaction] = slices.Compact(append(ordersByTransaction[c.Transaction], valueOf(c.Row, o.Column)))
+		ordersByTransaction[c.Transaction] = append(ordersByTransaction[c.Transaction], valueOf(c.Row, o.Column))
 	}
 	e := eventRows{orderByName: map[string]string{}}
 	for _, c := range s.inserts(func(c Change) bool { return c.Definition != o.Table }) {
-		orders := ordersByTransaction[c.Transaction]
+		var named []string
 		if i := slices.IndexFunc(s.Orders, func(order Order) bool { return hasToken(c.Text, order.Token) }); i >= 0 {
-			orders = o.values(o.Column)[i : i+1]
+			named = o.values(o.Column)[i : i+1]
 		}
-		if len(orders) == 1 {
+		if orders := outboxrow.Owners(named, ordersByTransaction[c.Transaction]); len(orders) == 1 {
 			e.add(c, orders[0])
 		}
 	}
