@@ -256,8 +256,9 @@ func Unlisted(r Record, f manifest.Footprint) manifest.Footprint {
 		idByType[d.Type] = cmp.Or(idByType[d.Type], d.ID)
 		hasTwo[d.Type] = hasTwo[d.Type] || idByType[d.Type] != d.ID
 	}
+	r.Calls = nil // see UnlistedCalls
 	return keepEffects(withoutNamedLogs(Learn(r)), func(eventType string, e manifest.Effect) bool {
-		return hasTwo[eventType] && e.Verb != manifest.CallOut && !f.Names(e.Table)
+		return hasTwo[eventType] && !f.Names(e.Table)
 	})
 }
 
