@@ -36,7 +36,7 @@ func (r *parsedRun) isLikeEffectOnPath() func(*history.Exchange) bool {
 	isEffect := r.mayBelongTo(eventpath.Effect)
 	kindOf, isKindOfEffect := map[*history.Exchange]history.Series{}, map[history.Series]bool{}
 	for i, e := range r.exchanges {
-		kindOf[e] = history.Series{Role: e.Program(), Server: e.Link.Server, Label: r.distinctLabelAt(i)}
+		kindOf[e] = r.seriesAt(i)
 		isKindOfEffect[kindOf[e]] = isKindOfEffect[kindOf[e]] || isEffect(e)
 	}
 	delivery := r.exchanges.First(func(e *history.Exchange) bool { return e.Kind == label.KindDeliver })

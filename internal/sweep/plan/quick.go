@@ -204,7 +204,7 @@ func makesLastingChange(e *history.Exchange) bool {
 func (r *parsedRun) exchangesOfOneOrder() (list history.Exchanges) {
 	ofKind, isPoll := map[history.Series]history.Exchanges{}, map[history.Series]bool{}
 	for i, e := range r.exchanges {
-		kind := history.Series{Role: e.Program(), Server: e.Link.Server, Label: r.distinctLabelAt(i)}
+		kind := r.seriesAt(i)
 		switch {
 		case len(r.steps) == 0 || e.DoneIndex < r.steps[0].startIndex:
 			isPoll[kind] = e.IsIdle()

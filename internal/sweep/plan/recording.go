@@ -188,6 +188,12 @@ func (r *parsedRun) servesOrder(p faults.Point) bool {
 	return e.HasVisibleEffect() && slices.Contains(e.Moments(), p.Moment) && len(r.traffic.View.OrdersOf(e)) > 0
 }
 
+// seriesAt returns what exchange i has in common with the same step for other orders.
+func (r *parsedRun) seriesAt(i int) history.Series {
+	e := r.exchanges[i]
+	return history.Series{Role: e.Program(), Server: e.Link.Server, Label: r.distinctLabelAt(i)}
+}
+
 // distinctLabelAt returns the label of exchange i. For a commit it appends the label of the previous statement, to
 // tell the commits of different transactions apart.
 func (r *parsedRun) distinctLabelAt(i int) label.Label {
