@@ -214,7 +214,7 @@ func (c alarmChecks) sentences() (list []string) {
 
 // alarmSentence says whether the alarm would have fired for a missing event. It is empty if the manifest has no alarm.
 func alarmSentence(t *orderTrace) string {
-	watches := slices.DeleteFunc(alarmwatch.Watches(t.wholeHistory), func(w *alarmwatch.Watch) bool { return w.First.Occasion != history.AlarmWhileMissing })
+	watches := slices.DeleteFunc(alarmwatch.Watches(t.whole.Events), func(w *alarmwatch.Watch) bool { return w.First.Occasion != history.AlarmWhileMissing })
 	if t.property != properties.NoLostEvent || len(watches) == 0 {
 		return ""
 	}
@@ -227,7 +227,7 @@ func alarmSentence(t *orderTrace) string {
 	forecast, waited := cmp.Or(last.Last.Forecast, &history.AlarmForecast{}), last.Last.From-t.orderRequestedAt
 	// A moved timestamp ages the rows, but not what a process keeps in memory.
 	areAllQueries := !slices.ContainsFunc(last.Alarm.Rules, func(r history.AlarmRule) bool { return r.Source != history.AlarmOnSQL })
-	for _, e := range t.wholeHistory {
+	for _, e := range t.whole.Events {
 		if p := e.Probe; p != nil && e.At < last.Last.From && (p.OnClock || areAllQueries && p.HasTimePassed()) {
 			waited += p.Moved
 		}

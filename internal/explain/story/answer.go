@@ -109,7 +109,7 @@ func (a appChecks) explainEmptyAnswerOfSpring(cause *Cause) {
 	if cut == nil || answer.Status != "HTTP 200" || answer.Body != "" {
 		return
 	}
-	if library := libraryOfLink(t.wholeHistory, cut.Fault.On); library != "pgJDBC" && !strings.HasSuffix(library, "Connector/J") {
+	if library := libraryOfLink(t.whole.Events, cut.Fault.On); library != "pgJDBC" && !strings.HasSuffix(library, "Connector/J") {
 		return
 	}
 	cause.What = "The app answers 200 with an empty body after its connection to " + t.view.Database.Noun + " broke. " +

@@ -49,7 +49,7 @@ func (a appChecks) wroteNothingThatIsRead() bool {
 	if t.cameInTheEnd || t.publishes.Any((*history.Exchange).Succeeded) || len(t.orderCommits) == 0 {
 		return false
 	}
-	hasPublished := history.NewView(t.wholeHistory).ExchangesAsSent().Any(func(x *history.Exchange) bool { return x.Role() == faults.App && isPublish(x) })
+	hasPublished := t.whole.ExchangesAsSent().Any(func(x *history.Exchange) bool { return x.Role() == faults.App && isPublish(x) })
 	isPartOfCall := a.sentDuringCalls()
 	return hasPublished && !t.exchanges.Any(func(x *history.Exchange) bool {
 		isInBackground := x.Role() != faults.Consumer && !isPartOfCall[x.First] && !x.IsStatement(label.KindInsert)

@@ -30,7 +30,7 @@ func (c consumerChecks) missingCall() string {
 	if !c.lacksOutput || len(c.trace.view.Trial.Called) == 0 {
 		return ""
 	}
-	return history.FinalEffect(history.NewView(c.trace.wholeHistory), c.eventID, c.name).MissingCall
+	return history.FinalEffect(c.trace.whole, c.eventID, c.name).MissingCall
 }
 
 // lastSettlement returns nil unless the call is missing, and the consumer has answered the last delivery.

@@ -59,7 +59,7 @@ func (t *orderTrace) silentClientAdvice() string {
 	if silence == nil {
 		return ""
 	}
-	if name := cmp.Or(libraryOfOpenConnections(t.view.Events, silence), libraryOfLink(t.wholeHistory, silence.Fault.On)); name != "" {
+	if name := cmp.Or(libraryOfOpenConnections(t.view.Events, silence), libraryOfLink(t.whole.Events, silence.Fault.On)); name != "" {
 		for _, c := range Clients() {
 			if cmp.Or(c.nameOnWire, c.Name) == name {
 				return "With " + c.Name + ", " + c.Fix

@@ -96,7 +96,7 @@ func (c consumerChecks) appliedAgainAfterRedelivery() bool {
 // manifest's event.id does not show whether they differ in the event's own id.
 func (c consumerChecks) unequalCopies() *history.UnequalCopies {
 	t := c.trace
-	list := history.NewView(t.wholeHistory).LatestReading(history.LedgerCommits).UnequalCopies
+	list := t.whole.LatestReading(history.LedgerCommits).UnequalCopies
 	i := slices.IndexFunc(list, func(u history.UnequalCopies) bool { return u.Order == t.order && u.EventID == c.eventID })
 	if _, messages := t.ledgers.eventIDs(t.order); i < 0 || !c.appliedAgainAfterRedelivery() || c.effectCount > messages {
 		return nil

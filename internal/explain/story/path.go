@@ -119,7 +119,7 @@ func (n narrator) otherLossesSentence() string {
 	if t.property != properties.NoLostEvent || t.cameInTheEnd || t.handler != "" {
 		return ""
 	}
-	whole := history.NewView(t.wholeHistory)
+	whole := t.whole
 	final := readLedgers(whole)
 	others := slices.DeleteFunc(slices.Clone(whole.Trial.Orders), func(order string) bool {
 		return order == t.order || !final.isCommitted[order] || final.hasEvent(order) || owesNoEvent(whole, order) || whole.IsProbeOrder(order) || whole.Excuses.Cover(order)

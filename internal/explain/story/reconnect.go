@@ -51,10 +51,11 @@ func breaksLink(f *history.Fault, link string) bool {
 
 // hasRunSince reports whether one process of the instance ran from before the event until the end of the wait.
 func (t *orderTrace) hasRunSince(instance string, e *history.Event) bool {
-	return slices.ContainsFunc(t.view.ProcessRuns, func(run history.ProcessRun) bool {
-		hasLasted := run.Ended == nil || run.Ended.At >= t.drainEndedAt
-		return run.Instance == instance && run.Started.Seq < e.Seq && hasLasted
-	})
+	return slices.ContainsFunc(t.view.ProcessRuns, func(run history.ProcessRun) bool { return run.Instance == instance && t.hasLastedSince(run, e) })
+}
+
+func (t *orderTrace) hasLastedSince(run history.ProcessRun, e *history.Event) bool {
+	return run.Started.Seq < e.Seq && (run.Ended == nil || run.Ended.At >= t.drainEndedAt)
 }
 
 // survivedCut returns the last cut between the role and the server if the process has outlived it, or nil.
@@ -71,7 +72,7 @@ func (t *orderTrace) survivedCut(role faults.Role, server faults.Server) *histor
 // order, and something was published after it.
 func (c reconnectChecks) needsRestartToPublish(since *history.Event) bool {
 	restart := slices.IndexFunc(c.probes.list, func(p probe) bool { return p.Kind == history.ProbeRestart })
-	next := history.NewView(c.publisher.trace.wholeHistory).ExchangesAsSent().First(func(x *history.Exchange) bool {
+	next := c.publisher.trace.whole.ExchangesAsSent().First(func(x *history.Exchange) bool {
 		return isPublish(x) && x.ArrivedFrom(c.publisher.role) && x.First.Seq > since.Seq
 	})
 	return restart >= 0 && next != nil && next.SentAt() > c.probes.list[restart].at

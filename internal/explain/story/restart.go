@@ -63,7 +63,7 @@ func (r restartChecks) lastRestart() *history.Event {
 // hasOutlived reports whether a process of the role ran from before the event until the end of the wait.
 func (r restartChecks) hasOutlived(role faults.Role, e *history.Event) bool {
 	return slices.ContainsFunc(r.trace.view.ProcessRuns, func(run history.ProcessRun) bool {
-		return history.GuestsOf(r.trace.view.Trial).Runs(run.Instance, role) && r.trace.hasRunSince(run.Instance, e)
+		return history.GuestsOf(r.trace.view.Trial).Runs(run.Instance, role) && r.trace.hasLastedSince(run, e)
 	})
 }
 

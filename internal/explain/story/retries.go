@@ -144,7 +144,7 @@ func (p publisherChecks) updatesRowOf(order string, tx history.Transaction) bool
 
 // publishesWithoutClaim reports whether some event was published before any update of its row had committed.
 func (p publisherChecks) publishesWithoutClaim() bool {
-	whole := history.NewView(p.trace.wholeHistory)
+	whole := p.trace.whole
 	return whole.ExchangesAsSent().Any(func(x *history.Exchange) bool {
 		return isPublish(x) && whole.Call(x.Message().Order) != nil && !slices.ContainsFunc(whole.Commits(), func(tx history.Transaction) bool {
 			return tx.At < x.First.At && p.updatesRowOf(x.Message().Order, tx)

@@ -51,7 +51,7 @@ func (c rowChecks) causeRules() []causeRule {
 
 // split returns the zero value if the violation is not about a request that separates its outbox row from its change.
 func (c rowChecks) split() eventpath.Split {
-	splits := eventpath.NewFinder(history.NewView(c.publisher.trace.wholeHistory)).Splits()
+	splits := eventpath.NewFinder(c.publisher.trace.whole).Splits()
 	if i := slices.IndexFunc(splits, func(s eventpath.Split) bool { return s.String() == c.violationSummary }); i >= 0 {
 		return splits[i]
 	}
@@ -70,7 +70,7 @@ func (c rowChecks) nameConsumerIn(cause *Cause) {
 // mismatch returns the zero value if the order's event matches its row.
 func (c rowChecks) mismatch() history.Mismatch {
 	t := c.publisher.trace
-	mismatches := history.NewView(t.wholeHistory).LatestReading(history.LedgerCommits).Mismatches
+	mismatches := t.whole.LatestReading(history.LedgerCommits).Mismatches
 	if i := slices.IndexFunc(mismatches, func(m history.Mismatch) bool { return m.Order == t.order }); i >= 0 {
 		return mismatches[i]
 	}

@@ -59,7 +59,7 @@ func (c settlementChecks) deadLetterQueues() []string {
 	if !c.lacksOutput || t.cameInTheEnd {
 		return nil
 	}
-	return history.ParkingOf(t.wholeHistory).QueuesOf(c.eventID, c.name, func(consumer string) bool {
+	return history.ParkingOf(t.whole.Events).QueuesOf(c.eventID, c.name, func(consumer string) bool {
 		return t.view.Trial.Applies(consumer, c.logEntry(c.eventID).Type) && history.CountEffects(t.ledgers.effects, c.eventID, consumer) == 0
 	})
 }
@@ -191,7 +191,7 @@ func (c settlementChecks) committedLaterOffset() bool {
 	if baseline := c.trace.view.Trial.Baseline; c.firstFault == nil || baseline != nil && baseline.Later > 0 {
 		return false
 	}
-	whole := history.NewView(c.trace.wholeHistory)
+	whole := c.trace.whole
 	isCovered := c.isGone() || !slices.ContainsFunc(c.backlogs(whole), history.Backlog.Holds)
 	return isCovered && whole.ExchangesAsSent().Any(func(x *history.Exchange) bool {
 		movesOffset := x.SentKind() == label.KindAck && x.Succeeded() && !x.Label.IsIdle()
@@ -204,7 +204,7 @@ func (c settlementChecks) neverAcknowledges() bool {
 	if !c.lacksOutput || c.firstFault == nil || !c.isGone() {
 		return false
 	}
-	whole, program := history.NewView(c.trace.wholeHistory), c.trace.view.Trial.ProgramWith(c.name)
+	whole, program := c.trace.whole, c.trace.view.Trial.ProgramWith(c.name)
 	hasSent := func(matches func(label.Kind) bool) bool {
 		return whole.ExchangesAsSent().Any(func(x *history.Exchange) bool { return x.Program() == program && matches(x.SentKind()) })
 	}

@@ -46,7 +46,7 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 		v.Order, v.EventID = mistake.Order, mistake.EventID
 	}
 	t := newTrace(view, property, v)
-	t.wholeHistory, t.mistake, v.Handler = h, mistake, t.handler
+	t.whole, t.mistake, v.Handler = history.NewView(h), mistake, t.handler
 	t.acceptedElsewhere = acceptedElsewhere(allDestinations, view.Trial.Focus, v.Order)
 	t.hop = t.findLastHop()
 	c := newCauseChecks(t, v, readProbes(h, t, v))
@@ -56,7 +56,7 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 	sentences := []string{n.orderSentence(), c.operation.raceSentence(), n.faultSentence(actions, d.processActions()), c.poison.sentence(), c.errors.sentence(), n.outcomeSentence(), n.missingEventSentence(), t.elsewhereSentence(), n.otherLossesSentence(), c.consumer.copiesSentence(), c.rows.sentence(), c.probes.sentence(t.owingRole), alarmSentence(t)}
 	ledgers := t.ledgers
 	if len(c.probes.list) > 0 || t.handler != "" {
-		ledgers = readLedgers(history.NewView(h)) // the accounts show the real end, at which a stalled event has arrived
+		ledgers = readLedgers(t.whole) // the accounts show the real end, at which a stalled event has arrived
 	}
 	steps, omitted := d.selectSteps(actions, c.probes.steps())
 	return &Story{

@@ -14,9 +14,9 @@ import (
 
 // orderTrace collects what a history shows about the order that a violation affects.
 type orderTrace struct {
-	// wholeHistory includes what followed the probes.
-	wholeHistory []history.Event
-	view         *history.View
+	// whole includes what followed the probes.
+	whole *history.View
+	view  *history.View
 	// property is the violated property. For an event or an effect that came in the end, it is the property that would
 	// be violated if it had not come, so that it has the same cause whatever the probes showed.
 	property string
