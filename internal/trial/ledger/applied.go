@@ -40,7 +40,7 @@ func (r *Reader) queryEffects(ctx context.Context) (all []properties.Effect, err
 
 // withOvertakenEvents counts a delivered event as applied if its order has changed while it waited. A correct consumer may do nothing for it.
 func (r *Reader) withOvertakenEvents(a *AppliedQuery, effects []properties.Effect) []properties.Effect {
-	if r.Operations == nil {
+	if !r.Operations.hasOvertakingCall() {
 		return effects
 	}
 	r.readDeliveries()

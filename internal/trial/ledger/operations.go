@@ -237,6 +237,15 @@ func (o *Operations) isToken(value string) bool {
 	return c != nil && !c.createsOrder()
 }
 
+func (o *Operations) hasOvertakingCall() bool {
+	if o == nil {
+		return false
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.ContainsFunc(o.calls, func(c *operationCall) bool { return c.Overtakes })
+}
+
 // isOvertaken reports whether an operation has committed that needs the events of this call to wait.
 func (o *Operations) isOvertaken(token string) bool {
 	if o == nil {

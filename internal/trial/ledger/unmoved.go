@@ -67,11 +67,12 @@ func findTimeWrites(printed [][]outboxrow.Change, matches RowFilter, now time.Ti
 			}
 		}
 		for _, change := range changes {
-			if !isWithOrder && !matches(change) { // a spinning relay writes so many rows that parsing them takes long
+			isMatch := matches(change)
+			if !isWithOrder && !isMatch { // a spinning relay writes so many rows that parsing them takes long
 				continue
 			}
 			times := slices.DeleteFunc(database.TimesIn(change.Text, now), func(at time.Time) bool { return isTimeKnown[at] })
-			if len(times) > 0 && matches(change) {
+			if len(times) > 0 && isMatch {
 				writes = append(writes, timeWrite{change.Table, times, isWithOrder})
 			}
 			written = append(written, times...)
