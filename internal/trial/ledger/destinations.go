@@ -57,7 +57,7 @@ type callContent struct{ topic, body string }
 
 // withoutCalls takes the new messages of the log, and leaves out the consumers' calls. A destination may get those beside the events.
 func (r *Reader) withoutCalls(messages []broker.Message) (others []broker.Message) {
-	if r.destination == "" || len(messages) == 0 {
+	if r.destination == faults.Broker || len(messages) == 0 {
 		return messages
 	}
 	unread := map[callContent]int{}
@@ -80,7 +80,7 @@ func (r *Reader) withoutCalls(messages []broker.Message) (others []broker.Messag
 	return others
 }
 
-// takeFurtherLedgers returns what [Reader.readFurtherLogs] has read, in the form of the history.
+// takeFurtherLedgers returns what [Reader.readEvents] has read, in the form of the history.
 func (r *Reader) takeFurtherLedgers() (list []history.Ledger) {
 	for _, d := range r.further {
 		for _, l := range d.LastSnapshot.toHistoryLedgers() {

@@ -56,7 +56,7 @@ type operationCall struct {
 	// isLearning means that nobody knows the operation's events yet. hasNoEvent then means that the call wrote none.
 	isLearning, hasNoEvent bool
 	outcome                history.Outcome
-	// eventIDs and eventTypesAt describe the events that belong to the call. The first destination has the empty key.
+	// eventIDs and eventTypesAt describe the events that belong to the call.
 	eventIDs     []string
 	eventTypesAt map[faults.Server][]string
 }

@@ -69,7 +69,7 @@ type Reader struct {
 	// LastSnapshot is the content of the ledgers when they were last read.
 	LastSnapshot Snapshot
 
-	// further has a reader for the log of each destination after the first. Only those have a destination.
+	// further has a reader for the log of each destination after the first.
 	further     []*Reader
 	destination faults.Server
 
@@ -105,7 +105,7 @@ type Reader struct {
 func NewReader(c Config) *Reader {
 	orders := newOrderIndex(c.OrderFinder)
 	return &Reader{
-		Config: c, orders: orders, deliveries: newDeliveryLog(), handlerFootprint: newFootprintOfHandlers(c),
+		Config: c, destination: faults.Broker, orders: orders, deliveries: newDeliveryLog(), handlerFootprint: newFootprintOfHandlers(c),
 		handlerLog: handlerLog{config: c, orders: orders}, orderByRowID: orderByRowID{}, lastRecordedByName: map[string]properties.Ledger{},
 	}
 }
