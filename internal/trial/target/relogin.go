@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -65,9 +64,8 @@ func (e exchange) repeatLoginOfSetup(ctx context.Context) (isLoggedIn bool) {
 // any other request could create something a second time.
 func (e exchange) takesCredentialFrom(other targets.Request) bool {
 	for header, template := range e.Headers {
-		for name := range other.Save {
-			usesValue := regexp.MustCompile(`\.Saved\.` + regexp.QuoteMeta(name) + `\b`).MatchString(template)
-			if usesValue && credentialPattern.MatchString(header+"=x") {
+		for _, name := range manifest.SavedNamesIn(template) {
+			if _, isSaved := other.Save[name]; isSaved && credentialPattern.MatchString(header+"=x") {
 				return true
 			}
 		}
