@@ -47,25 +47,24 @@ type Facts struct {
 
 // New derives the facts from a history. The result is meaningful only if the history is valid.
 func New(events []history.Event) *Facts {
-	whole := history.NewView(events)
+	whole, giveUps := history.NewView(events), history.GiveUpsOf(events)
 	if len(whole.Trial.Destinations) == 0 || whole.Trial.Focus != "" {
-		return newFacts(whole, whole)
+		return newFacts(whole, whole, giveUps)
 	}
-	f := newFacts(history.NewView(history.At(events, faults.Broker)), whole)
+	f := newFacts(history.NewView(history.At(events, faults.Broker)), whole, giveUps)
 	for _, d := range history.FurtherDestinations(whole.Trial) {
-		f.Further = append(f.Further, newFacts(history.NewView(history.At(events, d.Server)), whole))
+		f.Further = append(f.Further, newFacts(history.NewView(history.At(events, d.Server)), whole, giveUps))
 	}
 	return f
 }
 
-func newFacts(view, whole *history.View) *Facts {
+func newFacts(view, whole *history.View, giveUps *history.GiveUps) *Facts {
 	traffic, health := newTraffic(view), newHealth(view)
 	orders := newOrders(view, traffic, health)
 	commits := newCommits(view, traffic, orders)
 	log := newLog(view, traffic, orders)
 	deliveries := newDeliveries(view, traffic, health)
 	outbox := eventpath.OutboxOf(view, eventpath.Hints{})
-	giveUps := history.GiveUpsOf(whole.Events)
 	return &Facts{
 		GiveUps: giveUps, IsGivenUp: giveUps.Excused(nil), Outbox: outbox, Parking: history.ParkingOf(view.Events),
 		History: view, Whole: whole, Trial: view.Trial, Noun: view.Noun, Database: view.Database, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,
