@@ -145,8 +145,10 @@ func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t tri
 	// The triage may take minutes, and may be interrupted. So the cell gets its status first, and a hazard goes to the
 	// other workers first.
 	status, reason := cellStatusOf(t)
-	if why := whyFaultWasAnother(c, history.NewView(t.History), len(t.Scenario.AllFaults())-1); why != "" && status == report.Exercised {
-		status, reason = report.NotApplicable, why
+	if status == report.Exercised {
+		if why := whyFaultWasAnother(c, history.NewView(t.History), len(t.Scenario.AllFaults())-1); why != "" {
+			status, reason = report.NotApplicable, why
+		}
 	}
 	if reason == plan.ReasonHitBackground {
 		r.notes.add(properties.Note{Text: "Some cells were not exercised, because their fault hit traffic that belongs to no order. " + report.CoverageFile + " lists them."})
