@@ -223,6 +223,11 @@ type Backlog struct {
 // Holds reports whether the broker still has a message that the consumer may receive or has not acknowledged.
 func (b Backlog) Holds() bool { return !b.Abandoned && (b.Pending != 0 || b.Unacked != 0) }
 
+// HoldsTimedMessage reports whether a message may be waiting for a timer of the broker or of the harness.
+func HoldsTimedMessage(backlogs []Backlog) bool {
+	return slices.ContainsFunc(backlogs, func(b Backlog) bool { return b.Holds() && !b.Untimed })
+}
+
 // CountSubscriptions returns the number of backlogs that are not abandoned.
 func CountSubscriptions(backlogs []Backlog) (n int) {
 	for _, b := range backlogs {

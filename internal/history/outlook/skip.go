@@ -124,8 +124,7 @@ func (p Pace) longestSkip(now time.Duration) time.Duration {
 // mayRealTimerEnd reports whether a server may redeliver a message or end a transaction by a timer that does not skip.
 func (p Pace) mayRealTimerEnd() bool {
 	l := &p.fold.ledgers
-	isTimed := func(b history.Backlog) bool { return b.Holds() && !b.Untimed }
-	return slices.ContainsFunc(l.broker.Broker, isTimed) || l.hasOpenBrokerTransaction || l.transactions.Orphaned > 0
+	return history.HoldsTimedMessage(l.broker.Broker) || l.hasOpenBrokerTransaction || l.transactions.Orphaned > 0
 }
 
 // IsBrokerAtWork reports whether the broker holds a message for a consumer, or an open transaction.

@@ -104,7 +104,7 @@ func keepsConsumerAway(f *history.Fault) bool {
 }
 
 func timerOfBacklog(l *history.Ledger) *Timer {
-	if !slices.ContainsFunc(l.Broker, func(b history.Backlog) bool { return b.Holds() && !b.Untimed }) {
+	if !history.HoldsTimedMessage(l.Broker) {
 		return nil
 	}
 	return &Timer{Kind: HeldMessage, Role: faults.Consumer, Length: max(l.AckTimeout, l.Backoff, l.Delay)}
