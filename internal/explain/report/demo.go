@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/shellwords"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -123,7 +124,7 @@ func WriteDemoRow(w io.Writer, r Result, color bool) error {
 		reasons := UnknownReasons(r)
 		below = append(below, reasons[:min(len(reasons), maxUnknownReasonsPerDemoTarget)]...)
 		if more := len(reasons) - maxUnknownReasonsPerDemoTarget; more > 0 {
-			below = append(below, fmt.Sprintf("%s more: outboxtest run %s lists them", countWithNoun(more, "reason"), shellQuote(r.Target)))
+			below = append(below, fmt.Sprintf("%s more: outboxtest run %s lists them", countWithNoun(more, "reason"), shellwords.Join(r.Target)))
 		}
 	}
 	for _, line := range below {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/shellwords"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -52,7 +53,7 @@ func exercisedCellsText(r Result) string {
 		scope += preposition + " a quick run"
 	}
 	if r.Only != "" {
-		scope += ", all at points with " + shellQuote(r.Only)
+		scope += ", all at points with " + shellwords.Join(r.Only)
 	}
 	if len(r.Incidents) > 0 {
 		return fmt.Sprintf("%d of %s judged%s", r.Points.Exercised, countWithNoun(planned, "variant"), scope)
@@ -93,10 +94,10 @@ func violationFooterLines(v Violation) []string {
 		lines = append(lines, Wrap("  ", "not saved: "+v.Unkept)...)
 	}
 	if v.History != "" {
-		lines = append(lines, "  judge this history again: outboxtest check "+shellQuote(v.History))
+		lines = append(lines, "  judge this history again: outboxtest check "+shellwords.Join(v.History))
 	}
 	if v.Logs != "" {
-		lines = append(lines, "  logs of the processes: "+shellQuote(v.Logs))
+		lines = append(lines, "  logs of the processes: "+shellwords.Join(v.Logs))
 	}
 	return lines
 }
@@ -123,11 +124,7 @@ func ReplayLine(v Violation) string {
 
 // ShellCommand returns the shell command that runs outboxtest with these arguments.
 func ShellCommand(words ...string) string {
-	line := "outboxtest"
-	for _, word := range words {
-		line += " " + shellQuote(word)
-	}
-	return line
+	return shellwords.Join(append([]string{"outboxtest"}, words...)...)
 }
 
 // faultText describes a violation's fault and where it was injected, or says that the violation occurred without a

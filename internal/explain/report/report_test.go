@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/spec/shellwords"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -173,7 +174,7 @@ func TestShellWord(t *testing.T) {
 		"$(rm)":                         "'$(rm)'",
 		"":                              "''",
 	} {
-		if got := shellQuote(in); got != want {
+		if got := shellwords.Join(in); got != want {
 			t.Errorf("%q: got %s, want %s", in, got, want)
 		}
 	}

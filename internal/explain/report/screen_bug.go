@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/shellwords"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -101,7 +102,7 @@ func (b Bug) adviceLines(furtherFaults int) (lines []string) {
 		c := b.Story.Cause
 		lines = slices.Concat(lines, labelled("cause", fmt.Sprintf("%s (%s)", c.What, c.Name)), labelled("fix", c.Mend))
 	} else if b.Logs != "" {
-		lines = append(lines, labelledWhole("logs", shellQuote(b.Logs))...)
+		lines = append(lines, labelledWhole("logs", shellwords.Join(b.Logs))...)
 	}
 	for _, text := range b.otherSymptoms() {
 		lines = append(lines, labelled("also", text)...)

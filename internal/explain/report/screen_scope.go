@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/shellwords"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -106,7 +107,7 @@ func (r Result) untestedFaults() (parts []string) {
 		parts = append(parts, "what --quick leaves out, such as silent connections, pauses and most outages")
 	}
 	if r.Only != "" {
-		parts = append(parts, "faults at points without "+shellQuote(r.Only))
+		parts = append(parts, "faults at points without "+shellwords.Join(r.Only))
 	}
 	if r.shardOrDefault().Of > 1 {
 		parts = append(parts, "the faults of the other shards")

@@ -5,7 +5,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -71,16 +70,6 @@ func wrapLeavingRoomForIndent(indent string, texts ...string) []string {
 		lines[i] = lines[i][2:]
 	}
 	return lines
-}
-
-var shellSafeWordPattern = lazyregexp.New(`^[\w./+:@%,-]+$`)
-
-// shellQuote quotes a word for a shell, if it needs quotes.
-func shellQuote(path string) string {
-	if shellSafeWordPattern.MatchString(path) {
-		return path
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }
 
 // These constants are the ANSI escape sequences for text styles.

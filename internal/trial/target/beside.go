@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/shellwords"
 )
 
 // besideVariable carries the script, because every user of the machine can read a process's arguments.
@@ -20,17 +21,9 @@ func (l *Launcher) besideScript(key string, commands []manifest.Command, a manif
 		if err := expandCommand(&s, key, c.Run, key, c.Env, a); err != nil {
 			return "", err
 		}
-		fmt.Fprintf(&script, "(cd %s && until env %s; do sleep 1; done) >&2 &\n", quoteWords(l.Target.CommandDir(c)), quoteWords(slices.Concat(s.Env, s.Argv)...))
+		fmt.Fprintf(&script, "(cd %s && until env %s; do sleep 1; done) >&2 &\n", shellwords.Join(l.Target.CommandDir(c)), shellwords.Join(slices.Concat(s.Env, s.Argv)...))
 	}
 	return script.String(), nil
-}
-
-func quoteWords(words ...string) string {
-	quoted := make([]string, len(words))
-	for i, word := range words {
-		quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-	}
-	return strings.Join(quoted, " ")
 }
 
 // withBeside makes the commands of the script children of the role's process. So they share its links, its clock and its faults.

@@ -9,6 +9,8 @@ import (
 
 	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/outboxtest/outboxtest/internal/spec/shellwords"
 )
 
 // maxWordBytes stops variables that repeat each other from growing without end.
@@ -106,11 +108,5 @@ func (s *script) text(word *syntax.Word) (text string) {
 
 // shellLine returns the words as a user would type them.
 func (p patterns) shellLine(words []string) string {
-	words = slices.Clone(words)
-	for i, word := range words {
-		if !p.matches(`^([\w./:=@%+,-]|\{\{\.Port\}\})+$`, word) {
-			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(words, " ")
+	return shellwords.JoinFunc(words, func(word string) bool { return p.matches(`^([\w./:=@%+,-]|\{\{\.Port\}\})+$`, word) })
 }
