@@ -8,6 +8,7 @@ import (
 	"runtime"
 
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
+	"github.com/outboxtest/outboxtest/internal/host/usercache"
 )
 
 // cache is the folder for one version of Go and of our sources. Runs at the same time write the same content to a file, so they
@@ -15,8 +16,8 @@ import (
 type cache struct{ dir string }
 
 func cacheFor(goVersion string) (cache, error) {
-	dir, err := os.UserCacheDir()
-	return cache{filepath.Join(dir, "outboxtest", "goclock", digest(fmt.Sprintf("%s %s %s", goVersion, runtime.GOARCH, sourceByName())))}, err
+	dir, err := usercache.Path("goclock")
+	return cache{filepath.Join(dir, digest(fmt.Sprintf("%s %s %s", goVersion, runtime.GOARCH, sourceByName())))}, err
 }
 
 func digest(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/host/usercache"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 )
 
@@ -41,8 +42,8 @@ func NewCache(runDir string, log *slog.Logger) *Cache {
 	c := &Cache{runDir: runDir, log: cmp.Or(log, slog.New(slog.DiscardHandler)), programs: map[string]*program{}}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	// A JVM takes a colon for the separator between two paths, and an exclamation mark for the end of a jar's path.
-	if dir, err := os.UserCacheDir(); err == nil && !strings.ContainsAny(dir, ":!") {
-		c.dir = filepath.Join(dir, "outboxtest", "class-archives")
+	if dir, err := usercache.Path("class-archives"); err == nil && !strings.ContainsAny(dir, ":!") {
+		c.dir = dir
 	}
 	return c
 }

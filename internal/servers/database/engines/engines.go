@@ -6,13 +6,12 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database/mysql"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/host/usercache"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -80,8 +79,8 @@ type Seeds struct{ postgres *postgres.Seed }
 // NewSeeds returns seeds that will keep their data in dir, which must not exist yet. The caller removes it.
 func NewSeeds(dir string) *Seeds {
 	seed := postgres.NewSeed(dir)
-	if cache, err := os.UserCacheDir(); err == nil {
-		seed.CacheDir = filepath.Join(cache, "outboxtest", "initdb")
+	if cache, err := usercache.Path("initdb"); err == nil {
+		seed.CacheDir = cache
 	}
 	return &Seeds{seed}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/host/usercache"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -81,13 +82,12 @@ func (l *localServer) initFlags() []string {
 
 // cachedSeed returns a new data folder that belongs to this program, and holds no password.
 func (l *localServer) cachedSeed(ctx context.Context) (string, error) {
-	cache, err := os.UserCacheDir()
+	cache, err := usercache.Path(string(l.program.kind))
 	info, statErr := os.Stat(l.program.path)
 	if err = cmp.Or(err, statErr); err != nil {
 		return "", err
 	}
 	key := sha256.Sum256(fmt.Append(nil, l.program.path, info.Size(), info.ModTime().UnixNano(), l.initFlags(), zoneFolder))
-	cache = filepath.Join(cache, "outboxtest", string(l.program.kind))
 	seed := filepath.Join(cache, fmt.Sprintf("%s-%x", l.program.text, key[:6]))
 	if err := os.MkdirAll(cache, 0o700); err != nil {
 		return "", err

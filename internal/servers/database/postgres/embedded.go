@@ -14,6 +14,7 @@ import (
 	embeddedpostgres "github.com/fergusstrange/embedded-postgres"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/host/usercache"
 )
 
 // embeddedVersion is the version that is downloaded if no PostgreSQL is installed.
@@ -25,13 +26,12 @@ const rootUserCacheDir = "/var/cache"
 
 // ensureDownloadedBinaries downloads and unpacks PostgreSQL into the user's cache folder, unless it is there already.
 func ensureDownloadedBinaries(ctx context.Context, scratch string) (binaries, error) {
-	cache, err := rootUserCacheDir, error(nil)
+	cache, err := usercache.PathIn(rootUserCacheDir, "postgres"), error(nil)
 	if os.Geteuid() != 0 || os.Getenv("XDG_CACHE_HOME") != "" {
-		if cache, err = os.UserCacheDir(); err != nil {
-			return binaries{}, fmt.Errorf("find the user's cache folder: %w", err)
+		if cache, err = usercache.Path("postgres"); err != nil {
+			return binaries{}, err
 		}
 	}
-	cache = filepath.Join(cache, "outboxtest", "postgres")
 	unpacked := filepath.Join(cache, string(embeddedVersion))
 	bin := filepath.Join(unpacked, "bin")
 	if _, err := os.Stat(filepath.Join(bin, "initdb")); err == nil {

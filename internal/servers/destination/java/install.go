@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/host/usercache"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
 
@@ -95,10 +96,9 @@ func (in Installation) Command(flags []string, mainClass string, args ...string)
 // lockCacheFolder locks the named folder in the user's cache and returns its path. Other runs wait until the caller
 // unlocks the folder.
 func lockCacheFolder(ctx context.Context, name string) (folder string, unlock func(), err error) {
-	if folder, err = os.UserCacheDir(); err != nil {
-		return "", nil, fmt.Errorf("find the user's cache folder: %w", err)
+	if folder, err = usercache.Path(name); err != nil {
+		return "", nil, err
 	}
-	folder = filepath.Join(folder, "outboxtest", name)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return "", nil, fmt.Errorf("make the cache folder: %w", err)
 	}
