@@ -96,8 +96,8 @@ type Init struct {
 	slowConsumer string
 	// whyLeftOutByName says how each process has failed as a consumer.
 	whyLeftOutByName map[string]string
-	// idleConsumers are the keys of the tried processes that have neither subscribed nor polled a table of the orders.
-	idleConsumers []string
+	// ruledOutSweepers are the keys of the dropped consumers, except those that polled a table of the orders and subscribed to nothing.
+	ruledOutSweepers []string
 }
 
 // NewInit reads the hints in the service's folder. It starts nothing.

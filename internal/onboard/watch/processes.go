@@ -19,11 +19,8 @@ import (
 
 const notStartedKey draft.Key = "not-started"
 
-const (
-	noSubscription = "it subscribed to nothing"
-	// maxTriedProcesses and maxStartsForProcess limit the time for a folder with many services.
-	maxTriedProcesses, maxStartsForProcess = 8, 6
-)
+// maxTriedProcesses and maxStartsForProcess limit the time for a folder with many services.
+const maxTriedProcesses, maxStartsForProcess = 8, 6
 
 // otherProcesses returns the deployed processes that the draft does not start.
 func (in *Init) otherProcesses() []hints.Deployed {
@@ -167,12 +164,13 @@ func (in *Init) findConsumers(ctx context.Context, start starter, found *Finding
 func (in *Init) adoptUnlessWorse(ctx context.Context, start starter, next *Init, found *Findings) (_ *Findings, whyNot string) {
 	f, err := next.startUntilSettled(ctx, start, maxStartsForProcess)
 	if err != nil {
+		in.ruledOutSweepers = append(in.ruledOutSweepers, next.triedConsumer)
 		return found, "it could not be tried: " + err.Error()
 	}
-	if f.lacksSubscription && !f.hasConsumerPolled {
-		in.idleConsumers = append(in.idleConsumers, next.triedConsumer)
-	}
 	if why := whyWorse(f, found, next.triedConsumer); why != "" {
+		if onlyPolls := f.lacksSubscription && f.hasConsumerPolled; !onlyPolls {
+			in.ruledOutSweepers = append(in.ruledOutSweepers, next.triedConsumer)
+		}
 		return found, why
 	}
 	in.adopt(next)
@@ -197,7 +195,7 @@ func (in *Init) useAsConsumer(d hints.Deployed) {
 func whyWorse(with, without *Findings, key string) string {
 	switch {
 	case with.lacksSubscription:
-		return noSubscription
+		return "it subscribed to nothing"
 	case with.blurredGuest != "":
 		return "init could not tell its work from the relay's"
 	case with.sharesSubscription:

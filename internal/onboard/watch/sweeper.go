@@ -18,8 +18,7 @@ import (
 // findSweepers adds each process that looks for work in a table of the orders.
 func (in *Init) findSweepers(ctx context.Context, start starter, found *Findings) (*Findings, error) {
 	isRuledOut := func(d hints.Deployed) bool { // by its start as a consumer
-		isIdle := slices.Contains(in.idleConsumers, string(faults.ConsumerNamed(d.Name)))
-		return isIdle || !slices.Contains([]string{"", noSubscription}, in.whyLeftOutByName[d.Name])
+		return slices.Contains(in.ruledOutSweepers, string(faults.ConsumerNamed(d.Name)))
 	}
 	for _, d := range in.startableProcesses(isRuledOut) {
 		next := in.fork()
