@@ -7,6 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // DescribeConsumer returns what a sentence calls a program, such as "consumer stock".
@@ -36,7 +37,7 @@ func (f *Finder) soleHandlings(program faults.Role, outbox string) (requests []r
 	for _, m := range f.view.LatestReading(history.LedgerLog).Log {
 		typeByID[m.EventID] = m.Type
 	}
-	own := keep(f.view.ExchangesAsSent(), func(x *history.Exchange) bool { return x.Program() == program && x.Arrival() != nil })
+	own := lists.Keep(f.view.ExchangesAsSent(), func(x *history.Exchange) bool { return x.Program() == program && x.Arrival() != nil })
 	isOutbox, isSeen, countByType := f.outboxTestFor(program, outbox), map[history.Carried]bool{}, map[string]int{}
 	unsettledCount := map[string]int{} // by instance
 	for i, x := range own {
@@ -110,7 +111,7 @@ func (f *Finder) findSeparateEffect(r request) (_ Split, found bool) {
 			if slices.ContainsFunc(changes, isEffect) {
 				effect = append(effect, tx)
 			}
-		case len(keep(changes, addsEvent)) == len(changes):
+		case len(lists.Keep(changes, addsEvent)) == len(changes):
 			event = append(event, tx)
 		default:
 			return Split{}, false

@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // Hints are what a caller knows beyond the history. All are optional.
@@ -83,7 +84,7 @@ func (o Outbox) Among(tables []string) []string {
 // withStrongestSign returns the tables that show the first sign which any of them shows.
 func withStrongestSign(tables []string, signs ...func(string) bool) []string {
 	for _, hasSign := range signs {
-		if found := keep(tables, hasSign); len(found) > 0 {
+		if found := lists.Keep(tables, hasSign); len(found) > 0 {
 			return found
 		}
 	}
@@ -107,7 +108,7 @@ func (s *Stages) Last(holdsDocuments func(table string) bool) string {
 		}
 	}
 	isOther := func(table string) bool { return table != s.record.OrderTable }
-	for _, table := range slices.Backward(keep(filled, s.IsOutbox)) { // an earlier stage may be cleaned up after the publish too
+	for _, table := range slices.Backward(lists.Keep(filled, s.IsOutbox)) { // an earlier stage may be cleaned up after the publish too
 		if isOther(table) && s.isMarkedForEachOrder(table) {
 			return table
 		}
@@ -115,7 +116,7 @@ func (s *Stages) Last(holdsDocuments func(table string) bool) string {
 	found := withStrongestSign(filled, s.isPolled, IsNamedLikeOutbox, func(table string) bool { return isOther(table) && holdsDocuments(table) })
 	isChanged := func(table string) bool { return slices.Contains(changed, table) }
 	for _, isBetter := range []func(string) bool{IsNamedLikeOutbox, isChanged, isOther, s.IsOutbox} {
-		if better := keep(found, isBetter); len(better) > 0 {
+		if better := lists.Keep(found, isBetter); len(better) > 0 {
 			found = better
 		}
 	}
@@ -182,14 +183,4 @@ func tablesWithNewRows(tx history.Transaction) (tables []string) {
 		}
 	}
 	return tables
-}
-
-// keep returns a new list of the elements that match.
-func keep[L ~[]T, T any](list L, matches func(T) bool) (kept L) {
-	for _, x := range list {
-		if matches(x) {
-			kept = append(kept, x)
-		}
-	}
-	return kept
 }

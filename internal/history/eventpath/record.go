@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // Record is the evidence from which the outbox is learned. A trial makes it from a fault-free history. Init has no rules yet that
@@ -52,7 +53,7 @@ func owns(order string, c history.Commit, r history.Changed) bool {
 }
 
 func (t Trail) ownRows(e Entry) []history.Changed {
-	return keep(e.changes(), func(r history.Changed) bool { return owns(t.Order, e.Commit, r) })
+	return lists.Keep(e.changes(), func(r history.Changed) bool { return owns(t.Order, e.Commit, r) })
 }
 
 func (t Trail) isAfterPublish(e Entry) bool { return e.Place >= t.PublishedAt }

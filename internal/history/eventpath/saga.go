@@ -6,6 +6,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // laterEvent is an event of an order, which a consumer has made while it handled an earlier one.
@@ -39,8 +40,8 @@ func (f *Finder) ConsumerOutboxes() map[faults.Role]string {
 // laterEventsOf searches the whole history, because the next order need not wait for the end of a saga.
 func (f *Finder) laterEventsOf(t *trace) (events []laterEvent) {
 	for _, publish := range t.laterPublishes() {
-		commits := keep(t.consumerCommits(), func(tx history.Transaction) bool { return seqOf(tx) < publish.Sent().Seq })
-		e, found := f.findStoredEvent(t, publish, keep(commits, func(tx history.Transaction) bool { return !isWriteOfAny(events, tx) }))
+		commits := lists.Keep(t.consumerCommits(), func(tx history.Transaction) bool { return seqOf(tx) < publish.Sent().Seq })
+		e, found := f.findStoredEvent(t, publish, lists.Keep(commits, func(tx history.Transaction) bool { return !isWriteOfAny(events, tx) }))
 		if found {
 			events = append(events, e)
 		} else if publish.Role() == faults.Consumer {
@@ -71,12 +72,12 @@ func (t *trace) laterPublishes() (publishes history.Exchanges) {
 			}
 		}
 	}
-	return keep(slices.Compact(publishes), func(x *history.Exchange) bool { return x.Sent().Seq > t.publish.Sent().Seq })
+	return lists.Keep(slices.Compact(publishes), func(x *history.Exchange) bool { return x.Sent().Seq > t.publish.Sent().Seq })
 }
 
 // consumerCommits returns the consumers' transactions after the order's first publish, without those of other orders.
 func (t *trace) consumerCommits() []history.Transaction {
-	return keep(t.view.Commits(), func(tx history.Transaction) bool {
+	return lists.Keep(t.view.Commits(), func(tx history.Transaction) bool {
 		return tx.CommittedBy.ArrivedFrom(faults.Consumer) && t.isAfterPublish(tx) && MayBeOf(t.order, tx)
 	})
 }
@@ -86,7 +87,7 @@ func (t *trace) consumerCommits() []history.Transaction {
 func (f *Finder) findStoredEvent(t *trace, publish *history.Exchange, commits []history.Transaction) (_ laterEvent, found bool) {
 	isTried := map[string]bool{} // each try is a pass over the history
 	for _, tx := range slices.Backward(commits) {
-		for _, r := range keep(tx.Changes(), history.Changed.Adds) {
+		for _, r := range lists.Keep(tx.Changes(), history.Changed.Adds) {
 			if isTried[r.Table] {
 				continue
 			}
@@ -104,7 +105,7 @@ func (f *Finder) findStoredEvent(t *trace, publish *history.Exchange, commits []
 func (f *Finder) mayRelay(program faults.Role, commits []history.Transaction) bool {
 	tables := f.Tables()
 	for _, tx := range commits {
-		for _, r := range keep(tx.Changes(), history.Changed.Adds) {
+		for _, r := range lists.Keep(tx.Changes(), history.Changed.Adds) {
 			tables = append(tables, r.TableInSQL())
 		}
 	}
@@ -118,7 +119,7 @@ func (f *Finder) pollsAtRest(program faults.Role, table string) bool {
 	if program.Base() != faults.Consumer {
 		return f.isPolledBy(program, table)
 	}
-	own := keep(f.view.ExchangesAsSent(), func(x *history.Exchange) bool { return x.Program() == program })
+	own := lists.Keep(f.view.ExchangesAsSent(), func(x *history.Exchange) bool { return x.Program() == program })
 	first := own.First(isDelivery)
 	last := own.Last(func(x *history.Exchange) bool {
 		return isDelivery(x) || x.Kind.SettlesDelivery() || x.Kind == label.KindInsert
@@ -154,7 +155,7 @@ func (t *trace) changesToRow(e laterEvent) (list []history.Transaction) {
 func (f *Finder) stepsOfLaterEvent(t *trace, e laterEvent) []Step {
 	var claims, marks []Step
 	for _, tx := range t.changesToRow(e) {
-		changes := keep(tx.Changes(), func(r history.Changed) bool { return r.Table == e.row.Table })
+		changes := lists.Keep(tx.Changes(), func(r history.Changed) bool { return r.Table == e.row.Table })
 		if seqOf(tx) > e.publish.Sent().Seq {
 			marks = append(marks, stepOf(Mark, tx, changes))
 		} else if e.publish.Role() == faults.Consumer || !f.IsOutbox(e.row.Table) { // else it may be the earlier event's mark
@@ -170,7 +171,7 @@ func (f *Finder) sagaSteps(t *trace) (steps []Step) {
 	events := f.laterEventsOf(t)
 	var ends []Step
 	for _, program := range t.programsInOrderOfSaga(events) {
-		own := keep(events, func(e laterEvent) bool { return e.program == program })
+		own := lists.Keep(events, func(e laterEvent) bool { return e.program == program })
 		if len(own) == 0 {
 			ends = append(ends, t.consumerSteps(program)...)
 			continue
@@ -220,7 +221,7 @@ func compareByTime(a, b Step) int { return history.CompareBySendTime(a.Last(), b
 
 // withoutSteps removes the steps that end with the same exchange as one of the others.
 func withoutSteps(steps, others []Step) []Step {
-	return keep(steps, func(s Step) bool {
+	return lists.Keep(steps, func(s Step) bool {
 		return !slices.ContainsFunc(others, func(other Step) bool { return other.Last() == s.Last() })
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // Stages are the tables through which an event passes until it is published.
@@ -76,9 +77,9 @@ func (s *Stages) withoutOrderTable() *Stages {
 	}
 	isOther := func(table string) bool { return table != orders }
 	other := *s
-	other.tables, other.setsOrderStatus = keep(s.tables, isOther), true
+	other.tables, other.setsOrderStatus = lists.Keep(s.tables, isOther), true
 	other.addUnmarkedTables()
-	if other.tables = keep(other.tables, isOther); !slices.ContainsFunc(other.tables, s.isPolled) {
+	if other.tables = lists.Keep(other.tables, isOther); !slices.ContainsFunc(other.tables, s.isPolled) {
 		return nil
 	}
 	return &other

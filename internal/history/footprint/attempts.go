@@ -6,6 +6,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -29,7 +30,7 @@ func (t *tally) noteLog(a *account, tx transaction, w write, e *event) {
 }
 
 func (t *tally) callsOf(e *event) []manifest.Effect {
-	return keep(t.footprint.Of(e.Type), func(effect manifest.Effect) bool { return effect.Verb == manifest.CallOut })
+	return lists.Keep(t.footprint.Of(e.Type), func(effect manifest.Effect) bool { return effect.Verb == manifest.CallOut })
 }
 
 func (t *tally) hasCalled(e *event) bool {
@@ -38,8 +39,8 @@ func (t *tally) hasCalled(e *event) bool {
 
 // statusCopiedBy returns the status that the transaction gives to another row, if the new row has that value too.
 func (tx transaction) statusCopiedBy(added write) string {
-	for _, w := range keep(tx.writes, func(w write) bool { return w.Kind == history.ChangeUpdate }) {
-		for _, status := range keep(w.newColumns(), isStatus) {
+	for _, w := range lists.Keep(tx.writes, func(w write) bool { return w.Kind == history.ChangeUpdate }) {
+		for _, status := range lists.Keep(w.newColumns(), isStatus) {
 			if slices.ContainsFunc(added.Row, func(c outboxrow.Column) bool { return c.Value == status.Value }) {
 				return status.Value
 			}
@@ -57,5 +58,5 @@ func (t *tally) recordsFailedCall(w write, e *event) bool {
 	isBadNews := func(c outboxrow.Column) bool {
 		return failurePattern.MatchString(c.Value) || retryPattern.MatchString(c.Value)
 	}
-	return len(t.callsOf(e)) > 0 && !badNewsPattern.MatchString(e.Type) && slices.ContainsFunc(keep(w.Row, isStatus), isBadNews)
+	return len(t.callsOf(e)) > 0 && !badNewsPattern.MatchString(e.Type) && slices.ContainsFunc(lists.Keep(w.Row, isStatus), isBadNews)
 }

@@ -3,6 +3,7 @@ package footprint
 import (
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -23,11 +24,11 @@ func CountOfGuest(r Record, f manifest.Footprint) []Outcome {
 
 func (o Outcome) asFarAsConfirmedBy(wide Outcome) Outcome {
 	o.Unattributed = slices.Concat(
-		keep(o.Missing, func(e manifest.Effect) bool { return wide.TimesOf(e) > 0 && e.Value == "" }),
-		keep(wide.Repeated, func(e manifest.Effect) bool { return !slices.Contains(o.Repeated, e) }),
-		keep(o.Missing, func(e manifest.Effect) bool { return slices.Contains(wide.Doubtful, e) }),
+		lists.Keep(o.Missing, func(e manifest.Effect) bool { return wide.TimesOf(e) > 0 && e.Value == "" }),
+		lists.Keep(wide.Repeated, func(e manifest.Effect) bool { return !slices.Contains(o.Repeated, e) }),
+		lists.Keep(o.Missing, func(e manifest.Effect) bool { return slices.Contains(wide.Doubtful, e) }),
 	)
-	if o.Missing = keep(o.Missing, func(e manifest.Effect) bool { return slices.Contains(wide.Missing, e) }); len(o.Missing)+len(o.Doubtful) == 0 {
+	if o.Missing = lists.Keep(o.Missing, func(e manifest.Effect) bool { return slices.Contains(wide.Missing, e) }); len(o.Missing)+len(o.Doubtful) == 0 {
 		o.Times = max(o.Times, 1)
 	}
 	if wide.Reverted == nil {

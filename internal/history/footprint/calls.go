@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
@@ -111,7 +112,7 @@ func (a *account) addCall(w write, causes []*event, areAll bool) {
 	isNamed := len(w.byID)+len(w.byOrder) > 0
 	if !areAll && (!isNamed || hasTwoOfOneOrder(causes)) {
 		served := a.likeliest(causes)
-		a.markDoubtful(keep(causes, func(e *event) bool { return e != served && e.mayShareCallWith(served) }))
+		a.markDoubtful(lists.Keep(causes, func(e *event) bool { return e != served && e.mayShareCallWith(served) }))
 		causes = []*event{served}
 	}
 	for _, e := range causes {

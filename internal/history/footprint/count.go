@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -50,7 +51,7 @@ func Count(r Record, f manifest.Footprint) (outcomes []Outcome) {
 			isWritten[change.Table] = isWritten[change.Table] || c.IsOwn
 		}
 	}
-	r.Commits = keep(r.Commits, func(c Commit) bool {
+	r.Commits = lists.Keep(r.Commits, func(c Commit) bool {
 		return slices.ContainsFunc(c.Changes, func(change outboxrow.Change) bool { return isWritten[change.Table] })
 	})
 	t := newTally(r, f)
@@ -167,7 +168,7 @@ func (t *tally) addWrite(a *account, tx transaction, w write) {
 		causes, areAll = a.open, false
 	}
 	// Only a new row can prove an effect without a commit, and only if no committed call accounts for it.
-	if due := keep(causes, func(e *event) bool { return !e.IsUncommitted }); w.Kind != history.ChangeInsert || slices.ContainsFunc(due, a.lacks) {
+	if due := lists.Keep(causes, func(e *event) bool { return !e.IsUncommitted }); w.Kind != history.ChangeInsert || slices.ContainsFunc(due, a.lacks) {
 		causes = due
 	}
 	t.noteReport(a, w, causes)
@@ -192,7 +193,7 @@ func (t *tally) addWrite(a *account, tx transaction, w write) {
 
 // likeliest returns the event that a write belongs to if it belongs to only one. The total is right even if the choice is not.
 func (a *account) likeliest(causes []*event) *event {
-	if lacking := keep(causes, a.lacks); len(lacking) > 0 {
+	if lacking := lists.Keep(causes, a.lacks); len(lacking) > 0 {
 		return lastDelivered(lacking)
 	}
 	return lastDelivered(causes)
@@ -221,10 +222,10 @@ func (a *account) addUpdate(causes []*event, areAll bool, commit int) {
 	if slices.ContainsFunc(causes, func(e *event) bool { return a.shareByEvent[e].lastCommit == commit }) {
 		return
 	}
-	served := keep(causes, a.lacks)
+	served := lists.Keep(causes, a.lacks)
 	if !areAll || len(served) == 0 {
 		served = []*event{a.likeliest(causes)}
-		a.markDoubtful(keep(causes, func(e *event) bool { return e != served[0] && e.earlierFaults == served[0].earlierFaults }))
+		a.markDoubtful(lists.Keep(causes, func(e *event) bool { return e != served[0] && e.earlierFaults == served[0].earlierFaults }))
 	}
 	for _, e := range served {
 		s := a.shareByEvent[e]

@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -48,7 +49,7 @@ func (t *tally) noteDeclined(a *account, tx transaction, w write) {
 // noteReport looks at a write that fits the account's effect. A repeat reports nothing new.
 func (t *tally) noteReport(a *account, w write, causes []*event) {
 	if w.call != nil || w.Kind == history.ChangeInsert && eventpath.IsNamedLikeOutbox(w.Table) {
-		for _, e := range keep(causes, a.lacks) {
+		for _, e := range lists.Keep(causes, a.lacks) {
 			a.shareByEvent[e].reportedAt = t.commitCount
 		}
 	}

@@ -81,7 +81,3 @@ func columnOf(r outboxrow.Row, name string) (_ outboxrow.Column, isSet bool) {
 	}
 	return r[i], !r[i].IsNull
 }
-
-func keep[T any](list []T, matches func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(list), func(x T) bool { return !matches(x) })
-}

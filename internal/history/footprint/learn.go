@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -94,12 +95,12 @@ func (l *learner) timesOf(p proposal) int {
 
 // leastDelivered returns the events of a type that had no duplicate. A program with two subscriptions gets each event twice.
 func (x *index) leastDelivered(eventType string) []*event {
-	events := keep(x.events, func(e *event) bool { return e.Type == eventType })
-	if usual := keep(events, func(e *event) bool { return !e.MayHaveNoEffect }); len(usual) > 0 {
+	events := lists.Keep(x.events, func(e *event) bool { return e.Type == eventType })
+	if usual := lists.Keep(events, func(e *event) bool { return !e.MayHaveNoEffect }); len(usual) > 0 {
 		events = usual
 	}
 	least := slices.MinFunc(events, func(a, b *event) int { return a.deliveryCount - b.deliveryCount })
-	return keep(events, func(e *event) bool { return e.deliveryCount == least.deliveryCount })
+	return lists.Keep(events, func(e *event) bool { return e.deliveryCount == least.deliveryCount })
 }
 
 func (l *learner) addCommit(tx transaction) {
@@ -143,7 +144,7 @@ func (l *learner) effectsOf(w write) (effects []manifest.Effect) {
 	case w.call != nil:
 		return []manifest.Effect{w.call.Effect()}
 	case w.Kind == history.ChangeInsert:
-		unique := keep(w.Row, func(c outboxrow.Column) bool { return slices.Contains(w.Definition.Unique, c.Name) })
+		unique := lists.Keep(w.Row, func(c outboxrow.Column) bool { return slices.Contains(w.Definition.Unique, c.Name) })
 		if l.isInbox[w.Table] = len(l.eventsNamedIn(unique)) > 0; l.isInbox[w.Table] || len(l.eventsOfOrdersIn(w.Definition, unique)) > 0 {
 			return []manifest.Effect{{Verb: manifest.Set}}
 		}
@@ -178,7 +179,7 @@ func effectOfNewValue(c outboxrow.Column, before outboxrow.Row) (_ manifest.Effe
 
 // confirms reports whether each event of the type has had the effect, and only a duplicate has had it again.
 func (t *tally) confirms(eventType string, effect manifest.Effect) bool {
-	events := keep(t.events, func(e *event) bool { return e.Type == eventType })
+	events := lists.Keep(t.events, func(e *event) bool { return e.Type == eventType })
 	usual := t.leastDelivered(eventType)[0].deliveryCount
 	return !t.accounts[uncounted(effect)].hasWriteWithoutCause && !slices.ContainsFunc(events, func(e *event) bool {
 		o := t.outcomeOf(e)
@@ -286,7 +287,7 @@ func withoutNamedLogs(f manifest.Footprint) manifest.Footprint {
 func keepEffects(f manifest.Footprint, matches func(eventType string, e manifest.Effect) bool) manifest.Footprint {
 	kept := manifest.Footprint{}
 	for eventType, effects := range f {
-		if effects = keep(effects, func(e manifest.Effect) bool { return matches(eventType, e) }); len(effects) > 0 {
+		if effects = lists.Keep(effects, func(e manifest.Effect) bool { return matches(eventType, e) }); len(effects) > 0 {
 			kept[eventType] = effects
 		}
 	}

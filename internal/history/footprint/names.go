@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // This file finds the events and the orders that a consumer's rows name.
@@ -37,7 +38,7 @@ type write struct {
 
 // newColumns returns the columns to which the change has given another value.
 func (w write) newColumns() outboxrow.Row {
-	return keep(w.Row, func(c outboxrow.Column) bool { return !slices.Contains(w.before, c) })
+	return lists.Keep(w.Row, func(c outboxrow.Column) bool { return !slices.Contains(w.before, c) })
 }
 
 // transaction holds the writes of one commit, and all events that they name.
@@ -50,19 +51,19 @@ type transaction struct {
 // causesOf returns the events that may have caused a write, from the surest sign that there is. It returns none if nothing
 // names an event. The result areAll means that the transaction is about each of them, and not just about one.
 func (tx transaction) causesOf(w write, mayCause func(*event) bool) (causes []*event, areAll bool) {
-	if own := keep(w.byID, mayCause); len(own) > 0 {
+	if own := lists.Keep(w.byID, mayCause); len(own) > 0 {
 		return own, true
 	}
-	if both := keep(w.byOrder, func(e *event) bool { return mayCause(e) && slices.Contains(tx.byID, e) }); len(both) > 0 {
+	if both := lists.Keep(w.byOrder, func(e *event) bool { return mayCause(e) && slices.Contains(tx.byID, e) }); len(both) > 0 {
 		return both, true
 	}
-	if named := keep(tx.byID, mayCause); len(named) > 0 {
+	if named := lists.Keep(tx.byID, mayCause); len(named) > 0 {
 		return named, true
 	}
 	if len(w.byOrder) > 0 {
-		return keep(w.byOrder, mayCause), false
+		return lists.Keep(w.byOrder, mayCause), false
 	}
-	causes = keep(tx.byOrder, mayCause)
+	causes = lists.Keep(tx.byOrder, mayCause)
 	return causes, !hasTwoOfOneOrder(causes)
 }
 
@@ -125,7 +126,7 @@ func (x *index) deliver(d Delivery, turn int) *event {
 	if e == nil {
 		e = &event{Event: d.Event, firstTurn: turn, firstDeliveryAt: d.At}
 		x.events, x.eventByID[plainID(d.ID)] = append(x.events, e), e
-		for _, name := range keep(d.OrderNames, func(name string) bool { return name != "" }) {
+		for _, name := range lists.Keep(d.OrderNames, func(name string) bool { return name != "" }) {
 			x.eventsByOrderName[plainID(name)] = union(x.eventsByOrderName[plainID(name)], e)
 		}
 	}

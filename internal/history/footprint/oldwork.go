@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // A dump may hold unfinished work, which must not count for the events of a trial. If the record has its delivery, that is an event
@@ -58,22 +59,22 @@ func WithoutOldJobs(commits []Commit, orderTable string) []Commit {
 
 // tablesOfEachOrder returns the tables to which every order's transaction has added a row.
 func tablesOfEachOrder(commits []Commit, orderTable string) (tables []string) {
-	for i, c := range keep(commits, func(c Commit) bool { return c.Inserts(orderTable) }) {
+	for i, c := range lists.Keep(commits, func(c Commit) bool { return c.Inserts(orderTable) }) {
 		for _, change := range c.Changes {
 			if i == 0 {
 				tables = append(tables, change.Table)
 			}
 		}
-		tables = keep(tables, c.Inserts)
+		tables = lists.Keep(tables, c.Inserts)
 	}
 	return tables
 }
 
 func likeliestJobTables(tables []string, orderTable string) []string {
-	if named := keep(tables, eventpath.IsNamedLikeOutbox); len(named) > 0 {
+	if named := lists.Keep(tables, eventpath.IsNamedLikeOutbox); len(named) > 0 {
 		return named
 	}
-	if others := keep(tables, func(table string) bool { return !strings.EqualFold(table, orderTable) }); len(others) > 0 {
+	if others := lists.Keep(tables, func(table string) bool { return !strings.EqualFold(table, orderTable) }); len(others) > 0 {
 		return others
 	}
 	return tables
@@ -82,7 +83,7 @@ func likeliestJobTables(tables []string, orderTable string) []string {
 func forEachValue(commits []Commit, visit func(outboxrow.Change, outboxrow.Column)) {
 	for _, commit := range commits {
 		for _, change := range commit.Changes {
-			for _, c := range keep(change.Row, func(c outboxrow.Column) bool { return !c.IsNull }) {
+			for _, c := range lists.Keep(change.Row, func(c outboxrow.Column) bool { return !c.IsNull }) {
 				visit(change, c)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -34,7 +35,7 @@ func (t *tally) followStatus(a *account, w write) {
 	s := cmp.Or(t.statuses[key], &status{})
 	t.statuses[key] = s
 	newest := newestOf(w.byOrder)
-	duplicates := keep(w.byOrder, func(e *event) bool { return e != newest && e.turn > newest.firstTurn })
+	duplicates := lists.Keep(w.byOrder, func(e *event) bool { return e != newest && e.turn > newest.firstTurn })
 	switch share := a.shareByEvent[newest]; {
 	case w.fits(a.effect):
 		s.newest, s.duplicate = nil, nil

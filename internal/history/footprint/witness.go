@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -13,8 +14,8 @@ import (
 // sums over the program's consumers, and isRead tells the query's tables.
 func Contradict(r Record, countByEvent map[string]int, consumerCount int, isRead func(table string) bool) string {
 	learned := keepEffects(Learn(r), func(_ string, e manifest.Effect) bool { return e.Verb == manifest.Insert && isRead(e.Table) })
-	events := keep(newTally(r, learned).events, func(e *event) bool { return len(learned.Of(e.Type)) > 0 && !e.MayHaveNoEffect })
-	commits := keep(r.Commits, func(c Commit) bool {
+	events := lists.Keep(newTally(r, learned).events, func(e *event) bool { return len(learned.Of(e.Type)) > 0 && !e.MayHaveNoEffect })
+	commits := lists.Keep(r.Commits, func(c Commit) bool {
 		return c.IsOwn && slices.ContainsFunc(c.Changes, func(c outboxrow.Change) bool { return c.Kind == history.ChangeInsert && learned.Names(c.Table) })
 	})
 	isRemoved := slices.ContainsFunc(r.Commits, func(c Commit) bool {

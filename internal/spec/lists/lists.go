@@ -1,0 +1,24 @@
+// Package lists has the operations on slices that several layers need, and that the standard library lacks.
+package lists
+
+// Keep returns a new list of the elements that match. It is nil only if the given list is.
+func Keep[L ~[]T, T any](list L, matches func(T) bool) L {
+	kept := list[:0:0]
+	for _, x := range list {
+		if matches(x) {
+			kept = append(kept, x)
+		}
+	}
+	return kept
+}
+
+// TrueFirst compares two booleans for a sort in which true comes before false.
+func TrueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
