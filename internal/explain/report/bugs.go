@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -62,18 +63,8 @@ func (b Bug) findings() []Finding { return append([]Finding{b.Finding}, b.others
 
 // compareAsExample puts the violation first that tells a user most about its bug.
 func compareAsExample(a, b Finding) int {
-	return cmp.Or(cmp.Compare(a.severity(), b.severity()), trueFirst(a.causeName() != "", b.causeName() != ""),
-		trueFirst(a.hasSourceLines(), b.hasSourceLines()), cmp.Compare(a.harmRank(), b.harmRank()), a.Compare(b.Violation))
-}
-
-func trueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
+	return cmp.Or(cmp.Compare(a.severity(), b.severity()), lists.TrueFirst(a.causeName() != "", b.causeName() != ""),
+		lists.TrueFirst(a.hasSourceLines(), b.hasSourceLines()), cmp.Compare(a.harmRank(), b.harmRank()), a.Compare(b.Violation))
 }
 
 func (f Finding) severity() severity {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -247,7 +248,7 @@ func addOrMergeViolation(list []Violation, v Violation) []Violation {
 		return append(list, v)
 	}
 	v.Cells += list[i].Cells
-	if cmp.Or(trueFirst(len(v.Places) > 0, len(list[i].Places) > 0), v.Reproduced.Compare(list[i].Reproduced)) < 0 {
+	if cmp.Or(lists.TrueFirst(len(v.Places) > 0, len(list[i].Places) > 0), v.Reproduced.Compare(list[i].Reproduced)) < 0 {
 		list[i] = v
 	}
 	list[i].Cells = v.Cells

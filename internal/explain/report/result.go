@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -233,7 +234,7 @@ func (v Violation) Compare(other Violation) int {
 		return 0
 	}
 	return cmp.Or(cmp.Compare(other.Reproduced.failureRate(), v.Reproduced.failureRate()), cmp.Compare(held(v), held(other)),
-		trueFirst(HasPlainFault(v), HasPlainFault(other)), v.Reproduced.Compare(other.Reproduced))
+		lists.TrueFirst(HasPlainFault(v), HasPlainFault(other)), v.Reproduced.Compare(other.Reproduced))
 }
 
 // Reproduced holds the number of replays of a violation's scenario (Runs), and the number of replays that failed

@@ -127,14 +127,3 @@ func distanceToNearest(focus []int, index int) int {
 	}
 	return nearest
 }
-
-// compareTrueFirst compares two booleans for a sort in which true comes before false.
-func compareTrueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
-}

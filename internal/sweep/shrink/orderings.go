@@ -7,6 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // ordering records that one instance finished an exchange before another instance sent a request. A hold can force
@@ -59,8 +60,8 @@ func findOrderings(all history.Exchanges, focus []int) (list []ordering) {
 	}
 	slices.SortStableFunc(list, func(a, b ordering) int {
 		return cmp.Or(
-			compareTrueFirst(a.isSameRole(), b.isSameRole()), compareTrueFirst(a.isSameTable(), b.isSameTable()), compareTrueFirst(a.isSameServer(), b.isSameServer()),
-			compareTrueFirst(a.withReplicasSwapped != nil, b.withReplicasSwapped != nil), a.distanceToViolation-b.distanceToViolation, a.eventsBetween()-b.eventsBetween(),
+			lists.TrueFirst(a.isSameRole(), b.isSameRole()), lists.TrueFirst(a.isSameTable(), b.isSameTable()), lists.TrueFirst(a.isSameServer(), b.isSameServer()),
+			lists.TrueFirst(a.withReplicasSwapped != nil, b.withReplicasSwapped != nil), a.distanceToViolation-b.distanceToViolation, a.eventsBetween()-b.eventsBetween(),
 		)
 	})
 	return list

@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // maxHoldsPerPin is the maximum number of hold faults in one [pin].
@@ -179,7 +180,7 @@ func (f firedFault) lastExchangesOnOtherConns(within pinScope) history.Exchanges
 		}
 	}
 	return slices.SortedFunc(maps.Values(last), func(a, b *history.Exchange) int {
-		return cmp.Or(compareTrueFirst(isOwn(a), isOwn(b)), b.DoneIndex-a.DoneIndex)
+		return cmp.Or(lists.TrueFirst(isOwn(a), isOwn(b)), b.DoneIndex-a.DoneIndex)
 	})
 }
 
