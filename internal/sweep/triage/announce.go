@@ -11,9 +11,12 @@ import (
 func (tr *Triager) AnnounceEarly(chain Trial) {
 	f := tr.Findings
 	for _, p := range chain.Judgement.Results {
+		if !p.Claimed || len(p.Violations) == 0 {
+			continue
+		}
 		isFirst := false
 		f.withLock(func() {
-			if isFirst = p.Claimed && len(p.Violations) > 0 && !f.hasSighting(p.Property) && !f.isAnnouncedEarly[p.Property]; isFirst {
+			if isFirst = !f.hasSighting(p.Property) && !f.isAnnouncedEarly[p.Property]; isFirst {
 				f.isAnnouncedEarly[p.Property] = true
 			}
 		})

@@ -86,7 +86,8 @@ func isLargeOperationRun(t Trial) bool {
 // race that happened by chance. The check is skipped if the user has chosen the number of replays, or if the run
 // is quick or stops at its first violation.
 func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.Scenario) error {
-	if tr.ReplayCount > 0 || tr.StopAtFirst || tr.Findings.IsQuick || tr.Findings.isWarning(x.property) {
+	isUserWaiting := tr.StopAtFirst || tr.Findings.IsQuick
+	if tr.ReplayCount > 0 || isUserWaiting || tr.Findings.isWarning(x.property) {
 		return nil
 	}
 	runs := 0
@@ -107,10 +108,11 @@ func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.
 func (tr *Triager) whyStopImproving(x *finding) string {
 	var first *finding
 	tr.Findings.withLock(func() { first = tr.Findings.firstConfirmedFinding })
+	isWorthTheWait := first == x && !tr.Findings.IsQuick && tr.Findings.isAlwaysReproduced(x)
 	switch {
 	case tr.Executor.BudgetSpent():
 		return report.ReasonBudget
-	case tr.StopAtFirst && first != nil && (first != x || tr.Findings.IsQuick || !tr.Findings.isAlwaysReproduced(x)):
+	case tr.StopAtFirst && first != nil && !isWorthTheWait:
 		return report.ReasonStopped
 	case tr.Findings.IsQuick && !tr.Findings.hasTimeFor(x, trialsToShrink):
 		return report.ReasonQuick
