@@ -56,13 +56,13 @@ func (a Attempt) IsToDatabase() bool {
 }
 
 // IsTelemetry goes by the ports of OpenTelemetry, Datadog, Zipkin and Jaeger. Their exporters often connect before a broker's client does.
-func (a Attempt) IsTelemetry() bool {
+func IsTelemetry(a Attempt) bool {
 	return slices.Contains([]int{4317, 4318, 8126, 9411, 14268}, a.Port)
 }
 
 // MayMissDestination reports whether the connection has led nowhere, and may have been meant for events.
-func (a Attempt) MayMissDestination() bool {
-	return a.LedTo == "" && a.Protocol != ProtocolUnknown && !a.IsTelemetry()
+func MayMissDestination(a Attempt) bool {
+	return a.LedTo == "" && a.Protocol != ProtocolUnknown && !IsTelemetry(a)
 }
 
 // IsAtDatabaseAddr reports whether the program has dialed [DatabaseAddr], and so no address of its own.

@@ -8,7 +8,7 @@ func TestTelemetryIsNoMissedDestination(t *testing.T) {
 		{Port: 4318, Protocol: ProtocolHTTP}:                     false,
 		{Port: 8080, Protocol: ProtocolHTTP, LedTo: LedToBroker}: false,
 	} {
-		if got := a.MayMissDestination(); got != want {
+		if got := MayMissDestination(a); got != want {
 			t.Errorf("%+v: got %t", a, got)
 		}
 	}

@@ -28,7 +28,7 @@ func (in *Init) mayChangeKind(attempts []isolate.Attempt) bool {
 // if isFinal is true, and otherwise to a broker.
 func (in *Init) refusedDestination(attempts []isolate.Attempt, isFinal bool) (isolate.Attempt, bool) {
 	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
-		if isCall := isFinal && faults.Role(a.Role).Base() == faults.Consumer; isCall || a.IsTelemetry() {
+		if isCall := isFinal && faults.Role(a.Role).Base() == faults.Consumer; isCall || isolate.IsTelemetry(a) {
 			return false
 		}
 		d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol && !d.MayBeCache })

@@ -77,7 +77,7 @@ func (w *watcher) inferDestinations(seen infer.Seen) {
 
 // furtherAttempts returns the untried addresses that may be further destinations. There are none until the first one is known.
 func (in *Init) furtherAttempts(attempts []isolate.Attempt) (list []isolate.Attempt) {
-	first := slices.IndexFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker && !a.IsTelemetry() })
+	first := slices.IndexFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker && !isolate.IsTelemetry(a) })
 	if in.destination().IsAbsent || first < 0 && in.mayChangeKind(attempts) {
 		return nil
 	}
@@ -101,7 +101,7 @@ func isHTTPS(a isolate.Attempt) bool { return a.Protocol == isolate.ProtocolTLS 
 // Redis beside another destination is usually a cache.
 func mayBeFurtherDestination(a isolate.Attempt) bool {
 	d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol })
-	if !isKnown || a.IsTelemetry() || d.MayBeCache {
+	if !isKnown || isolate.IsTelemetry(a) || d.MayBeCache {
 		return false
 	}
 	return a.LedTo == "" || a.LedTo == isolate.LedToBroker && d.IsFinal

@@ -14,7 +14,7 @@ import (
 
 func (in *Init) isCallOfMock(a isolate.Attempt) bool {
 	_, isService := in.Draft.Manifest.Services[a.LedTo]
-	return isService && a.Protocol != isolate.ProtocolUnknown && !a.IsTelemetry()
+	return isService && a.Protocol != isolate.ProtocolUnknown && !isolate.IsTelemetry(a)
 }
 
 // receiverOf returns the address of a connection, or the name of a mock, which every host name leads to.

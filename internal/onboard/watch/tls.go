@@ -19,7 +19,7 @@ func (in *Init) OfferTLS(why string) string {
 // serverInTLS returns the address of a refused handshake that is neither HTTPS nor telemetry, or "".
 func (in *Init) serverInTLS(attempts []isolate.Attempt) string {
 	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
-		return a.Protocol == isolate.ProtocolTLS && a.Port%1000 != 443 && !a.IsTelemetry()
+		return a.Protocol == isolate.ProtocolTLS && a.Port%1000 != 443 && !isolate.IsTelemetry(a)
 	})
 	if i < 0 || in.Draft.Manifest.TLS {
 		return ""

@@ -305,7 +305,7 @@ func (g *Group) RefusedTLSByRole() map[faults.Role][]string {
 func (g *Group) RefusedAddrsOf(role faults.Role) (addrs []string) {
 	for _, in := range g.instances {
 		for _, a := range in.isolation.attempts() {
-			if in.ID.Is(role) && a.MayMissDestination() {
+			if in.ID.Is(role) && isolate.MayMissDestination(a) {
 				addrs = append(addrs, a.Addr())
 			}
 		}
