@@ -169,8 +169,7 @@ func (f *Fold) hasDelayedRetry(now time.Duration) bool {
 // may be there already, and only the retry shows whether the consumer repeats it.
 func (f *Fold) timeToBrokersRetry() time.Duration {
 	broker := &f.ledgers.broker
-	isTimed := func(b history.Backlog) bool { return b.Holds() && !b.Untimed }
-	if f.consumers.lastFaultAt <= f.segmentAt || broker.Delay > LongestRealWait || !slices.ContainsFunc(broker.Broker, isTimed) {
+	if f.consumers.lastFaultAt <= f.segmentAt || broker.Delay > LongestRealWait || !history.HoldsTimedMessage(broker.Broker) {
 		return 0
 	}
 	return broker.Delay

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
+	"github.com/outboxtest/outboxtest/internal/host/usercache"
 )
 
 //go:embed library/clock.c
@@ -52,8 +53,8 @@ func (l *Library) write(ctx context.Context) error {
 	if command, err := os.Executable(); err == nil {
 		shipped = filepath.Join(filepath.Dir(command), ShippedName)
 	}
-	if dir, err := os.UserCacheDir(); err == nil {
-		cached = filepath.Join(dir, "outboxtest", "clock", fmt.Sprintf("%.8x-%s.so", sha256.Sum256([]byte(source)), runtime.GOARCH))
+	if dir, err := usercache.Path("clock"); err == nil {
+		cached = filepath.Join(dir, fmt.Sprintf("%.8x-%s.so", sha256.Sum256([]byte(source)), runtime.GOARCH))
 	}
 	for _, path := range []string{shipped, cached} {
 		if content, err := os.ReadFile(path); err == nil {

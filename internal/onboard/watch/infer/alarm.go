@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 var (
@@ -37,7 +38,7 @@ func (s Seen) alarm(rows []Change, pendingQuery string) string {
 		return ""
 	}
 	versions := s.versionsOf(rows[0])
-	created, ok := best(keep(rows[0].Row, func(c outboxrow.Column) bool {
+	created, ok := best(lists.Keep(rows[0].Row, func(c outboxrow.Column) bool {
 		isNamedWell := creationNamePattern.MatchString(c.Name) || !laterTimeNamePattern.MatchString(c.Name)
 		return strings.HasPrefix(c.Type, "timestamp") && !c.IsNull && isNamedWell && all(versions, func(v Change) bool { return valueOf(v.Row, c.Name) == c.Value })
 	}), func(c outboxrow.Column) []bool { return []bool{creationNamePattern.MatchString(c.Name)} })

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
@@ -24,8 +25,8 @@ func (s Seen) separateOthers(rows OrderRows, ids idSearch, idRule string, messag
 		}
 	}
 	// A heartbeat may have come only while the duplicate was awaited.
-	others = append(others, keep(ids.repeat, func(m Message) bool { return find(ids.field.Rule, m) == "" })...)
-	return events, keep(others, func(m Message) bool { return !isSameKind(ids.events, m) })
+	others = append(others, lists.Keep(ids.repeat, func(m Message) bool { return find(ids.field.Rule, m) == "" })...)
+	return events, lists.Keep(others, func(m Message) bool { return !isSameKind(ids.events, m) })
 }
 
 // isReadable reports whether the rules find an order and an id in the message.
@@ -49,7 +50,7 @@ func findCondition(events []event, others []Message) Key {
 	likeliest := func(f fieldrule.Field) []bool {
 		return []bool{f.Rule == "topic", f.Rule == "key", kindNamePattern.MatchString(f.Name), strings.HasPrefix(f.Rule, "body:")}
 	}
-	if f, ok := best(keep(constantFields(events), func(f fieldrule.Field) bool {
+	if f, ok := best(lists.Keep(constantFields(events), func(f fieldrule.Field) bool {
 		return all(others, func(m Message) bool { return find(f.Rule, m) != f.Value })
 	}), likeliest); ok {
 		return Key{comparison(f, "=="), why}
@@ -79,7 +80,7 @@ func constantFields(events []event) []fieldrule.Field {
 	fields := fieldrule.List(events[0].Message)
 	for _, e := range events {
 		valueBy := finderIn(e.Message)
-		fields = keep(fields, func(f fieldrule.Field) bool { return valueBy(f.Rule) == f.Value })
+		fields = lists.Keep(fields, func(f fieldrule.Field) bool { return valueBy(f.Rule) == f.Value })
 	}
 	return fields
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
@@ -15,7 +16,7 @@ func (s Seen) Creator(steps []Step) (index int, isSure bool) {
 	index = -1
 	for i := range steps {
 		added := s.addedIn(steps, i)
-		rows := keep(added, func(c Change) bool { return !holdsEvent(c) })
+		rows := lists.Keep(added, func(c Change) bool { return !holdsEvent(c) })
 		if len(rows) < len(added) && (len(rows) > 0 || index < 0) { // an event store is its own outbox
 			return i, true
 		}
@@ -48,7 +49,7 @@ func (s Seen) addedIn(steps []Step, index int) []Change {
 	if index+1 < len(steps) {
 		end = steps[index+1].Start
 	}
-	return keep(s.Changes[steps[index].Start:end], func(c Change) bool { return c.Kind == outboxrow.Insert && !c.IsByConsumer })
+	return lists.Keep(s.Changes[steps[index].Start:end], func(c Change) bool { return c.Kind == outboxrow.Insert && !c.IsByConsumer })
 }
 
 // TablesFilledBefore returns the value for [Seen.StepTables], if the step with that index creates the order.
@@ -70,7 +71,7 @@ func holdsEvent(c Change) bool {
 
 // TablesOf returns the tables besides the outbox to which a request has added rows, and all that it has changed.
 func (s Seen) TablesOf(step Step) (addedTo, changed []string) {
-	for _, c := range keep(s.Changes[step.Start:], func(c Change) bool { return !holdsEvent(c) && !c.IsByConsumer }) {
+	for _, c := range lists.Keep(s.Changes[step.Start:], func(c Change) bool { return !holdsEvent(c) && !c.IsByConsumer }) {
 		if changed = append(changed, c.Definition.Name); c.Kind == outboxrow.Insert {
 			addedTo = append(addedTo, c.Definition.Name)
 		}

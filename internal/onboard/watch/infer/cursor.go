@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // pendingBehindCursor returns the query for an outbox that is a log. No row of the log changes when its event is out.
@@ -14,7 +15,7 @@ import (
 func (s Seen) pendingBehindCursor(o OrderRows) Key {
 	newest := o.rows[len(o.rows)-1]
 	for _, entry := range s.inserts(func(c Change) bool { return c.Transaction == newest.Transaction }) {
-		for _, position := range keep(entry.Row, func(c outboxrow.Column) bool { return isPosition(entry.Definition, c) }) {
+		for _, position := range lists.Keep(entry.Row, func(c outboxrow.Column) bool { return isPosition(entry.Definition, c) }) {
 			cursor, column, ok := s.findCursor(entry, position.Value)
 			if !ok {
 				continue
@@ -36,7 +37,7 @@ func isPosition(t *Table, c outboxrow.Column) bool {
 // findCursor returns the update that saves the entry's position after a publish, in a row that had another position before.
 // A log may have other readers. If one of them is slow enough to look like the publisher, there is no result.
 func (s Seen) findCursor(entry Change, position string) (cursor Change, column string, ok bool) {
-	for _, c := range keep(s.Changes, func(c Change) bool {
+	for _, c := range lists.Keep(s.Changes, func(c Change) bool {
 		return c.Kind == outboxrow.Update && c.Definition != entry.Definition && !c.IsByConsumer
 	}) {
 		i := slices.IndexFunc(c.Row, func(saved outboxrow.Column) bool {

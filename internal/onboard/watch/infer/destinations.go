@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -42,7 +43,7 @@ func (s Seen) InferDestination(name string, byAnswer bool, committed string) (d 
 		rows, hasRows = s.RowsByAnswer()
 	}
 	s.Messages, s.FirstOfOperations = nil, 0
-	own := keep(s.FurtherMessages, func(m FurtherMessage) bool { return m.Destination == name })
+	own := lists.Keep(s.FurtherMessages, func(m FurtherMessage) bool { return m.Destination == name })
 	for _, m := range own {
 		s.Messages = append(s.Messages, m.Message)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -52,7 +53,7 @@ func (s Seen) findEffects(k *Keys, rows OrderRows, n naming) {
 	}
 	// With an id that changes, a duplicate would look like a new event, whose effect a correct consumer leaves out.
 	ignoresID := func(p Program) bool {
-		written, id := keep(s.changesSeenBy(p), func(c Change) bool { return isBy(c, p) }), find(k.ID.Value, n.events[0].Message)
+		written, id := lists.Keep(s.changesSeenBy(p), func(c Change) bool { return isBy(c, p) }), find(k.ID.Value, n.events[0].Message)
 		return len(written) > 0 && all(written, func(c Change) bool { return !slices.Contains(valuesIn(c.Row), id) })
 	}
 	if k.Finding != "" && len(n.events) == len(firstOfEachOrder(n.events)) && all(s.Programs, ignoresID) {
@@ -100,11 +101,11 @@ func describeUnchecked(key string, f manifest.Footprint, r footprint.Record) (se
 		if countByID[d.ID]++; len(f.Of(d.Type)) == 0 {
 			sentences = append(sentences, fmt.Sprintf("%s gets %s and has no effect for it. If it should have one, its handler fails.", key, d.Type))
 		}
-		for _, e := range keep(f.Of(d.Type), func(e manifest.Effect) bool { return e.Verb == manifest.Ignore }) {
+		for _, e := range lists.Keep(f.Of(d.Type), func(e manifest.Effect) bool { return e.Verb == manifest.Ignore }) {
 			sentences = append(sentences, fmt.Sprintf("init takes %s for a log, which a duplicate may repeat. If it must not, write insert in place of ignore in %s.effects.", e.Table, key))
 		}
 	}
-	commits := keep(r.Commits, func(c footprint.Commit) bool { return c.IsOwn })
+	commits := lists.Keep(r.Commits, func(c footprint.Commit) bool { return c.IsOwn })
 	if least := slices.Min(slices.Collect(maps.Values(countByID))); least > 1 && len(commits) <= len(countByID) {
 		sentences = append(sentences, fmt.Sprintf("%s gets each event %d times and commits once. If it has several subscriptions, they may share a record of duplicates: add the others' effects.", key, least))
 	}
@@ -122,7 +123,7 @@ func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Reco
 		rows.others = s.eventRowsOf(rows) // later orders may have come since
 	}
 	for _, d := range p.Deliveries {
-		for _, e := range keep(reader.Events(d.Message), func(e manifest.EventReading) bool { return e.Err == nil }) {
+		for _, e := range lists.Keep(reader.Events(d.Message), func(e manifest.EventReading) bool { return e.Err == nil }) {
 			event := footprint.Event{ID: e.ID, Type: e.Type, OrderNames: s.namesOfOrder(rows, cmp.Or(rows.others.orderOf(k.Row.Value, e.Order), e.Order))}
 			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: d.At})
 		}
@@ -139,7 +140,7 @@ func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Reco
 // excuseOldOrders lets the events of new orders decide what their type causes. A consumer may have applied those of a dump already.
 func excuseOldOrders(deliveries []footprint.Delivery) {
 	hasNewRow := func(d footprint.Delivery) bool { return len(d.OrderNames) > 1 }
-	ofNewOrders := keep(deliveries, hasNewRow)
+	ofNewOrders := lists.Keep(deliveries, hasNewRow)
 	for i, d := range deliveries {
 		if !hasNewRow(d) && slices.ContainsFunc(ofNewOrders, func(other footprint.Delivery) bool { return other.Type == d.Type }) {
 			deliveries[i].MayHaveNoEffect = true
@@ -163,7 +164,7 @@ func (s Seen) namesOfOrder(rows OrderRows, value string) (names []string) {
 	idColumns := rows.idColumns()
 	for _, c := range s.inserts(func(c Change) bool { return c.Definition.Name == rows.Table.Name }) {
 		if slices.ContainsFunc(idColumns, func(column string) bool { return valueOf(c.Row, column) == value }) {
-			for _, column := range keep(idColumns, func(column string) bool { return column == rows.Column || slices.Contains(rows.Table.Key, column) }) {
+			for _, column := range lists.Keep(idColumns, func(column string) bool { return column == rows.Column || slices.Contains(rows.Table.Key, column) }) {
 				names = append(names, valueOf(c.Row, column))
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
@@ -39,12 +40,12 @@ func (s idSearch) values(rule string) (values []string) {
 
 // uniqueFields returns the fields that differ between all events, and that do not just name the order.
 func (s idSearch) uniqueFields() []fieldrule.Field {
-	fields := keep(fieldrule.List(s.events[0].Message), func(f fieldrule.Field) bool {
+	fields := lists.Keep(fieldrule.List(s.events[0].Message), func(f fieldrule.Field) bool {
 		return areDistinct(s.values(f.Rule)) && !slices.Equal(s.values(f.Rule), s.values(s.field.Rule))
 	})
 	// A body that is the order's row has an id too. It must not hide an id of the event that changes in a duplicate.
 	if slices.ContainsFunc(fields, func(f fieldrule.Field) bool { return hasEventIDName(f) && f.Rule != clientIDRule }) {
-		return keep(fields, func(f fieldrule.Field) bool { return hasEventIDName(f) || s.isOutboxKey(f) || !s.isOrderKey(f) })
+		return lists.Keep(fields, func(f fieldrule.Field) bool { return hasEventIDName(f) || s.isOutboxKey(f) || !s.isOrderKey(f) })
 	}
 	return fields
 }
@@ -71,7 +72,7 @@ func keysOf(rows []Change) (keys []string) {
 			keys = append(keys, valueOf(c.Row, column))
 		}
 	}
-	return keep(keys, func(key string) bool { return key != "" })
+	return lists.Keep(keys, func(key string) bool { return key != "" })
 }
 
 // duplicate returns the event at which the publisher was killed, and its second publish.
@@ -102,17 +103,17 @@ func (s idSearch) isOutboxKey(f fieldrule.Field) bool {
 
 // ownIDs returns the fields that are ids of the event itself.
 func (s idSearch) ownIDs() []fieldrule.Field {
-	return keep(s.uniqueFields(), func(f fieldrule.Field) bool { return s.isStable(f) && (isNamedLikeID(f) || s.isOutboxKey(f)) })
+	return lists.Keep(s.uniqueFields(), func(f fieldrule.Field) bool { return s.isStable(f) && (isNamedLikeID(f) || s.isOutboxKey(f)) })
 }
 
 // isOnlyStoredID reports whether the outbox rows have the rule's values from the start, and no field with other values may be the id.
 func (s idSearch) isOnlyStoredID(rule string) bool {
 	var stored []string
-	for _, c := range keep(s.outbox, Change.Adds) {
+	for _, c := range lists.Keep(s.outbox, Change.Adds) {
 		stored = append(stored, valuesIn(c.Row)...)
 	}
 	ids := s.values(rule)
-	candidates := keep(s.uniqueFields(), func(f fieldrule.Field) bool { return (isNamedLikeID(f) || s.isOutboxKey(f)) && !s.isOrderKey(f) })
+	candidates := lists.Keep(s.uniqueFields(), func(f fieldrule.Field) bool { return (isNamedLikeID(f) || s.isOutboxKey(f)) && !s.isOrderKey(f) })
 	areAlike := all(candidates, func(f fieldrule.Field) bool { return slices.Equal(s.values(f.Rule), ids) })
 	return len(candidates) > 0 && areAlike && all(ids, func(id string) bool { return slices.Contains(stored, id) })
 }
@@ -134,7 +135,7 @@ func (s idSearch) choose() (id Key, finding string) {
 	if s.isByOtherRow() && areDistinct(s.values(s.field.Rule)) {
 		return Key{s.field.Rule, "Each event had a row of its own."}, ""
 	}
-	if changed := keep(s.uniqueFields(), isNamedLikeID); len(changed) > 0 {
+	if changed := lists.Keep(s.uniqueFields(), isNamedLikeID); len(changed) > 0 {
 		if !hasDuplicate {
 			return Key{changed[0].Rule, "This value differed between events, and is named like an id. No duplicate was seen that could confirm it."}, ""
 		}
@@ -155,7 +156,7 @@ func (s idSearch) byOrder(stayed string) (id Key, finding string) {
 		rule = "key"
 	}
 	if !areDistinct(s.values(rule)) {
-		kinds := keep(fieldrule.List(s.events[0].Message), func(f fieldrule.Field) bool {
+		kinds := lists.Keep(fieldrule.List(s.events[0].Message), func(f fieldrule.Field) bool {
 			var pairs []string
 			for _, e := range s.events {
 				pairs = append(pairs, fmt.Sprint(e.order, " ", find(f.Rule, e.Message)))

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -18,7 +19,7 @@ type eventRows struct {
 
 func (s Seen) eventRowsOf(o OrderRows) eventRows {
 	ordersByTransaction := map[int][]string{}
-	for _, c := range keep(s.Changes, func(c Change) bool { return c.Definition == o.Table }) {
+	for _, c := range lists.Keep(s.Changes, func(c Change) bool { return c.Definition == o.Table }) {
 		ordersByTransaction[c.Transaction] = append(ordersByTransaction[c.Transaction], valueOf(c.Row, o.Column))
 	}
 	e := eventRows{orderByName: map[string]string{}}
@@ -35,7 +36,7 @@ func (s Seen) eventRowsOf(o OrderRows) eventRows {
 }
 
 func (e *eventRows) add(c Change, order string) {
-	for _, column := range keep(c.Row, canBeID) {
+	for _, column := range lists.Keep(c.Row, canBeID) {
 		if !slices.Contains(c.Definition.Unique, column.Name) {
 			continue
 		}

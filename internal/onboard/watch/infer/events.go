@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
@@ -81,7 +82,7 @@ func (s Seen) namesOrderOutside(array string, rows OrderRows) bool {
 		if !slices.ContainsFunc(fields, isInside) {
 			return nil
 		}
-		return keep(fields, func(f fieldrule.Field) bool { return f.Rule != "body" && !isInside(f) })
+		return lists.Keep(fields, func(f fieldrule.Field) bool { return f.Rule != "body" && !isInside(f) })
 	}, rows, s.Messages)
 	return isNamed
 }
@@ -148,7 +149,7 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 		k.LeftOut = fmt.Sprintf("Other messages also name the orders, in %s. event.when leaves them out, so their loss is no failure.", other.field.Rule)
 		k.When.Why += " " + k.LeftOut
 	}
-	judged := keep(messages, func(m Message) bool {
+	judged := lists.Keep(messages, func(m Message) bool {
 		return slices.ContainsFunc(events, func(e event) bool { return isSameMessage(e.Message, m) })
 	})
 	s.findEffects(&k, rows, s.namingBy(n.field, n.column, rows, judged))
@@ -244,7 +245,7 @@ func (s Seen) findBundles(rows OrderRows) Key {
 	idColumns := rows.idColumns()
 	for _, m := range s.Messages {
 		orderByArray, isBodyBatch := map[string]int{}, mayBeBatch("body:$", m)
-		for _, f := range keep(fieldrule.List(m), func(f fieldrule.Field) bool { return arrayOf(f.Rule) != "" }) {
+		for _, f := range lists.Keep(fieldrule.List(m), func(f fieldrule.Field) bool { return arrayOf(f.Rule) != "" }) {
 			array := arrayOf(f.Rule)
 			for _, column := range idColumns {
 				order := s.orderNamedBy(rows, column, f.Value)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
@@ -41,7 +42,7 @@ func excludeKinds(events []event, others []Message) Key {
 	}
 	var conditions []string
 	for _, m := range others {
-		kind, ok := best(keep(fieldrule.List(m), func(f fieldrule.Field) bool {
+		kind, ok := best(lists.Keep(fieldrule.List(m), func(f fieldrule.Field) bool {
 			return isTypeField(f) && all(events, func(e event) bool { return find(f.Rule, e.Message) != f.Value })
 		}), typeCriteria)
 		if !ok {
@@ -85,7 +86,7 @@ func (st *Study) eventsByRun(rules manifest.EventRules, operations []string) (ru
 	// The events of an overtaken step can be read only together with those of the next one.
 	isReadable := func(r run) bool { return !r.next().Overtakes || slices.Contains(operations, r.next().Operation) }
 	for _, name := range operations {
-		for _, r := range keep(st.runsOf(name), isReadable) {
+		for _, r := range lists.Keep(st.runsOf(name), isReadable) {
 			runs = append(runs, eventsOfRun{run: r})
 		}
 	}
@@ -120,7 +121,7 @@ func (st *Study) eventsByRun(rules manifest.EventRules, operations []string) (ru
 // CountMessages returns the number of messages and of their elements that mention the order.
 func (st *Study) CountMessages(t *Timeline, each string) int {
 	idColumns := st.orders.idColumns()
-	return len(keep(split(st.seen.Messages[t.Steps[0].FirstMessage:], each), func(m Message) bool {
+	return len(lists.Keep(split(st.seen.Messages[t.Steps[0].FirstMessage:], each), func(m Message) bool {
 		return slices.ContainsFunc(fieldrule.List(m), func(f fieldrule.Field) bool { return st.mentions(t, idColumns, f.Value) })
 	}))
 }
@@ -129,10 +130,10 @@ func (st *Study) CountMessages(t *Timeline, each string) int {
 func (st *Study) Events(rules manifest.EventRules, operations []string) Events {
 	runs := st.eventsByRun(rules, operations)
 	runsOf := func(name string) []eventsOfRun {
-		return keep(runs, func(r eventsOfRun) bool { return r.Operation == name })
+		return lists.Keep(runs, func(r eventsOfRun) bool { return r.Operation == name })
 	}
 	// Only the operations whose orders all had as many events can show which field is the type.
-	steady := keep(runs, func(r eventsOfRun) bool {
+	steady := lists.Keep(runs, func(r eventsOfRun) bool {
 		return all(runsOf(r.Operation), func(other eventsOfRun) bool { return len(other.events) == len(r.events) })
 	})
 	found := Events{Type: cmp.Or(Key{Value: rules.Type}, findType(steady, runs)), Sequence: findSequence(runs), ByOperation: map[string]OperationEvents{}}
@@ -186,7 +187,7 @@ func findType(steady, runs []eventsOfRun) Key {
 		return len(slices.Compact(slices.Sorted(slices.Values(types))))
 	}
 	most := 1
-	fields := keep(fieldrule.List(steady[i].events[0]), func(f fieldrule.Field) bool {
+	fields := lists.Keep(fieldrule.List(steady[i].events[0]), func(f fieldrule.Field) bool {
 		isType := isTypeField(f) && all(steady, func(r eventsOfRun) bool {
 			first := steady[slices.IndexFunc(steady, func(other eventsOfRun) bool { return other.Operation == r.Operation })]
 			return areSameTypes(r.types(f.Rule), first.types(f.Rule))
@@ -197,7 +198,7 @@ func findType(steady, runs []eventsOfRun) Key {
 		return isType
 	})
 	// A topic that all events share says nothing, and its name may differ from trial to trial.
-	f, ok := best(keep(fields, func(f fieldrule.Field) bool {
+	f, ok := best(lists.Keep(fields, func(f fieldrule.Field) bool {
 		return countTypes(f) == most && (most > 1 || typeCriteria(f)[0] && typeCriteria(f)[1])
 	}), typeCriteria)
 	switch {
@@ -211,7 +212,7 @@ func findType(steady, runs []eventsOfRun) Key {
 
 // findTypeOfEvents returns a field that tells the events of one order apart, and whose values other orders have too.
 func findTypeOfEvents(events []event) Key {
-	f, ok := best(keep(fieldrule.List(events[0].Message), func(f fieldrule.Field) bool {
+	f, ok := best(lists.Keep(fieldrule.List(events[0].Message), func(f fieldrule.Field) bool {
 		values := idSearch{naming: naming{events: events}}.values(f.Rule)
 		return isTypeField(f) && len(slices.Compact(values)) > 1 && all(events, func(e event) bool {
 			value := find(f.Rule, e.Message)
@@ -249,7 +250,7 @@ func findSequence(runs []eventsOfRun) Key {
 	if len(longest) < 2 {
 		return Key{}
 	}
-	for _, f := range keep(fieldrule.List(longest[0]), func(f fieldrule.Field) bool { return sequenceNamePattern.MatchString(f.Name) }) {
+	for _, f := range lists.Keep(fieldrule.List(longest[0]), func(f fieldrule.Field) bool { return sequenceNamePattern.MatchString(f.Name) }) {
 		isSequence := true
 		for _, events := range eventsByOrder {
 			previous := -1
@@ -268,7 +269,7 @@ func findSequence(runs []eventsOfRun) Key {
 // withoutCopies keeps one message for each id. A relay may send an event to the queue of each consumer.
 func withoutCopies(events []event, idRule string) []event {
 	isSeen := map[string]bool{}
-	return keep(events, func(e event) bool {
+	return lists.Keep(events, func(e event) bool {
 		id := find(idRule, e.Message)
 		isFirst := !isSeen[id]
 		isSeen[id] = true

@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -82,7 +83,7 @@ func (st *Study) stepsOf(order *storedRow, isFirst bool) []Step {
 		steps[0].Operation = ""
 	}
 	steps[0].Start, steps[0].Answered = index, index+1
-	return keep(steps, func(s Step) bool { return s.Answered > s.Start })
+	return lists.Keep(steps, func(s Step) bool { return s.Answered > s.Start })
 }
 
 // transactionOf returns the request's own transaction. A quick handler may commit before the answer too.

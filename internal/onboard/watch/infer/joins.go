@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // maxJoins reaches the child of a child, or the child of a row that the order refers to.
@@ -34,7 +35,7 @@ type lookup struct {
 func (st *Study) rowsWhere(key lookup, matches func(value string) bool) []*storedRow {
 	rows, isKnown := st.rowsByLookup[key]
 	if !isKnown {
-		rows = keep(st.log.rowsByTable[key.table], func(row *storedRow) bool {
+		rows = lists.Keep(st.log.rowsByTable[key.table], func(row *storedRow) bool {
 			return slices.ContainsFunc(row.versions, func(v *rowVersion) bool { return matches(v.value(key.column)) })
 		})
 		st.rowsByLookup[key] = rows
@@ -49,7 +50,7 @@ func (st *Study) rowsNaming(table *Table, column string, t *Timeline) []*storedR
 
 // rowsAt returns the rows to which the route leads at the moment.
 func (st *Study) rowsAt(r route, t *Timeline, moment int) []*storedRow {
-	rows := keep(st.rowsNaming(r[0].table, r[0].column, t), func(row *storedRow) bool {
+	rows := lists.Keep(st.rowsNaming(r[0].table, r[0].column, t), func(row *storedRow) bool {
 		v := row.at(moment)
 		return v != nil && t.isNamedBy(v.value(r[0].column))
 	})
@@ -71,7 +72,7 @@ func (st *Study) rowsAt(r route, t *Timeline, moment int) []*storedRow {
 // rowsAround returns the rows to which the route leads at one of two moments.
 func (st *Study) rowsAround(r route, t *Timeline, from, to int) []*storedRow {
 	before := st.rowsAt(r, t, from)
-	return slices.Concat(before, keep(st.rowsAt(r, t, to), func(row *storedRow) bool { return !slices.Contains(before, row) }))
+	return slices.Concat(before, lists.Keep(st.rowsAt(r, t, to), func(row *storedRow) bool { return !slices.Contains(before, row) }))
 }
 
 // routesOf returns the ways from an order to the rows that belong to it alone. Foreign keys are often not declared, so
@@ -95,7 +96,7 @@ func (st *Study) routesOf(sample, other run) []route {
 	if row := st.ownRow(sample.order); row != nil && !st.orders.isDocument() {
 		name = row.versions[0].value(st.orders.Column)
 	}
-	for _, table := range keep(st.businessTables, func(t *Table) bool { return t != st.orders.Table }) {
+	for _, table := range lists.Keep(st.businessTables, func(t *Table) bool { return t != st.orders.Table }) {
 		for _, column := range keyColumns(st.log.rowsByTable[table]) {
 			hasName := slices.ContainsFunc(st.rowsNaming(table, column, sample.order), func(row *storedRow) bool { return row.versions[0].value(column) == name })
 			if r := (route{{table: table, column: column}}); hasName && isOwn(r) {
@@ -113,7 +114,7 @@ func (st *Study) linksFrom(r route, sample run) (links []link) {
 	placesByValue := map[string][]place{}
 	for _, row := range rows {
 		for _, v := range row.versions {
-			for _, name := range keep(cellNames(v), v.canBeKey) {
+			for _, name := range lists.Keep(cellNames(v), v.canBeKey) {
 				if c := v.cells[name]; !slices.Contains(placesByValue[c.value], place{name.column, c.sqlType}) {
 					placesByValue[c.value] = append(placesByValue[c.value], place{name.column, c.sqlType})
 				}
@@ -151,7 +152,7 @@ func (v *rowVersion) canBeKey(name cellName) bool {
 // keyColumns returns the columns in which the last of the rows may refer to another row.
 func keyColumns(rows []*storedRow) (columns []string) {
 	for _, v := range rows[len(rows)-1].versions {
-		for _, name := range keep(cellNames(v), v.canBeKey) {
+		for _, name := range lists.Keep(cellNames(v), v.canBeKey) {
 			if !slices.Contains(columns, name.column) {
 				columns = append(columns, name.column)
 			}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -44,7 +45,7 @@ func (st *Study) ChangedTable(operation string) (_ Query, found bool) {
 			return !strings.HasPrefix(c.before.cells[name].sqlType, "timestamp")
 		})
 	}
-	r, found := best(keep(st.routesOf(runs[0], runs[1]), func(r route) bool {
+	r, found := best(lists.Keep(st.routesOf(runs[0], runs[1]), func(r route) bool {
 		return all(runs, func(sample run) bool { return slices.ContainsFunc(st.changesOn(r, sample, sample.Answered), isChange) })
 	}), func(r route) []bool {
 		return []bool{r.table() == st.orders.Table, !sideTablePattern.MatchString(r.table().Name)}
@@ -244,6 +245,6 @@ func (st *Study) rank(queries []Query, o Operation, sample run, others []string)
 // argument is the result's first column.
 func (st *Study) Agrees(q Query, result []string) bool {
 	return all(st.timelines, func(t *Timeline) bool {
-		return len(keep(result, t.isNamedBy)) == st.count(q.query, t, len(st.seen.Changes))
+		return len(lists.Keep(result, t.isNamedBy)) == st.count(q.query, t, len(st.seen.Changes))
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -159,7 +160,7 @@ func TestTheEventsOfOperations(t *testing.T) {
 			study, seen := play(t, scripted{name: manifest.OperationPlace, lines: append([]string{placeRow}, c.ofPlace...)}, scripted{name: "pay", lines: c.ofPay})
 			k := seen.Infer(false)
 			found := study.Events(manifest.EventRules{When: k.When.Value, Order: k.Order.Value, ID: k.ID.Value}, []string{manifest.OperationPlace, "pay"})
-			parts := keep([]string{"when " + k.When.Value, "type " + found.Type.Value, "sequence " + found.Sequence.Value}, func(s string) bool { return !strings.HasSuffix(s, " ") })
+			parts := lists.Keep([]string{"when " + k.When.Value, "type " + found.Type.Value, "sequence " + found.Sequence.Value}, func(s string) bool { return !strings.HasSuffix(s, " ") })
 			for _, name := range []string{manifest.OperationPlace, "pay"} {
 				parts = append(parts, fmt.Sprint(name, " ", found.ByOperation[name].Types)+map[bool]string{true: " in doubt"}[found.ByOperation[name].Doubt != ""])
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
@@ -44,9 +45,9 @@ func (s Seen) findOutboxEvents(rows OrderRows, outbox []Change, messages []Messa
 		func(Message) bool { return s.OrderRule != "" },
 	} {
 		hasSign := func(m Message) bool { return sign(m) && (s.OrderRule == "" || find(s.OrderRule, m) != "") }
-		if n, ok := s.findNaming(rows, keep(messages, hasSign)); ok {
+		if n, ok := s.findNaming(rows, lists.Keep(messages, hasSign)); ok {
 			isEvent = func(m Message) bool { return hasSign(m) || isStepOfSaga(m) }
-			return s.withFurtherFields(n, rows, keep(messages, isEvent)), isEvent
+			return s.withFurtherFields(n, rows, lists.Keep(messages, isEvent)), isEvent
 		}
 	}
 	// Nothing ties these messages to the outbox, and handlers explain what the outbox is for.
@@ -65,7 +66,7 @@ func (s Seen) isWorkedOff(rows []Change) bool {
 // withFurtherFields widens a naming to the events that have their order in another field, or name it by its other id.
 func (s Seen) withFurtherFields(n naming, rows OrderRows, messages []Message) naming {
 	for n = s.namingBy(n.field, n.column, rows, messages); s.OrderRule == ""; {
-		other, found := s.findNamingAmong(fieldrule.List, rows, keep(messages, func(m Message) bool {
+		other, found := s.findNamingAmong(fieldrule.List, rows, lists.Keep(messages, func(m Message) bool {
 			return all(n.events, func(e event) bool { return !isSameMessage(e.Message, m) })
 		}))
 		if !found || other.field.Rule == "body" {
@@ -113,7 +114,7 @@ func (s Seen) idsOf(outbox []Change, orders *Table) (ids []string) {
 		}
 	}
 	for _, c := range outbox {
-		for _, column := range keep(c.Row, canBeID) {
+		for _, column := range lists.Keep(c.Row, canBeID) {
 			if rowCountByValue[column.Value] == 1 && slices.Contains(c.Definition.Unique, column.Name) {
 				ids = append(ids, column.Value)
 			}

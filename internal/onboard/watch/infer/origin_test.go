@@ -3,6 +3,8 @@ package infer
 import (
 	"strings"
 	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 func TestOnlyTheOutboxsMessagesAreEvents(t *testing.T) {
@@ -25,7 +27,7 @@ func TestOnlyTheOutboxsMessagesAreEvents(t *testing.T) {
 		"a service without an outbox":   {changes: []string{orderRow}, messages: []string{audit}, order: "body:$.actor"},
 	} {
 		seen := service{changes: c.changes, messages: c.messages}.watch()
-		seen.OrderRule, seen.RelayMessages = c.rule, keep(seen.Messages, func(m Message) bool { return m.Topic == c.relayTopic })
+		seen.OrderRule, seen.RelayMessages = c.rule, lists.Keep(seen.Messages, func(m Message) bool { return m.Topic == c.relayTopic })
 		if k := seen.Infer(false); k.Order.Value != c.order || k.When.Value != c.when || (k.LeftOut != "") != (c.when != "") {
 			t.Errorf("%s: event.order is %+v and event.when is %+v, want %q and %q", name, k.Order, k.When, c.order, c.when)
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
@@ -17,7 +18,7 @@ func returnOvertakenEvents(runs []eventsOfRun) {
 		if !early.Overtakes || before < 0 {
 			continue
 		}
-		usual := keep(runs, func(r eventsOfRun) bool { return r.Operation == runs[before].Operation && !r.next().Overtakes })
+		usual := lists.Keep(runs, func(r eventsOfRun) bool { return r.Operation == runs[before].Operation && !r.next().Overtakes })
 		if len(usual) > 0 {
 			runs[before].events, runs[i].events = takeUsualEvents(slices.Concat(runs[before].events, early.events), usual)
 		}
@@ -35,7 +36,7 @@ func (r run) next() Step {
 // takeUsualEvents takes the first event of each kind that the usual runs had.
 func takeUsualEvents(events []Message, usual []eventsOfRun) (taken, rest []Message) {
 	for _, model := range usual[0].events {
-		kind := keep(fieldrule.List(model), func(f fieldrule.Field) bool {
+		kind := lists.Keep(fieldrule.List(model), func(f fieldrule.Field) bool {
 			return isTypeField(f) && all(usual, func(r eventsOfRun) bool { return slices.Contains(r.types(f.Rule), f.Value) })
 		})
 		if i := slices.IndexFunc(events, func(m Message) bool {
@@ -85,8 +86,8 @@ func (st *Study) IsHandled(t *Timeline, k Keys) bool {
 			return true
 		}
 		record := st.seen.recordOf(p.Key, k, st.orders)
-		deliveries := keep(record.Deliveries, t.owns)
-		outcomes := keep(footprint.Count(record, known.Footprint), func(o footprint.Outcome) bool {
+		deliveries := lists.Keep(record.Deliveries, t.owns)
+		outcomes := lists.Keep(footprint.Count(record, known.Footprint), func(o footprint.Outcome) bool {
 			return slices.ContainsFunc(deliveries, func(d footprint.Delivery) bool { return d.ID == o.EventID })
 		})
 		return len(outcomes) > 0 && all(outcomes, func(o footprint.Outcome) bool { return len(o.Missing) == 0 })

@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
@@ -45,13 +46,13 @@ func (s Seen) pathOf(o OrderRows) path {
 		record.Trails = append(record.Trails, s.trailsOf(o, i, added, record.Entries)...)
 	}
 	addedTo := func(table string) []Change {
-		return keep(added, func(c Change) bool { return c.Definition.Name == table })
+		return lists.Keep(added, func(c Change) bool { return c.Definition.Name == table })
 	}
 	last := eventpath.FindStages(record).Last(func(table string) bool {
 		return slices.ContainsFunc(addedTo(table), func(c Change) bool { return c.Row.HasDocument() })
 	})
 	p := path{outbox: addedTo(last)}
-	updates := keep(changes, func(c Change) bool { return c.Definition.Name == last && c.Kind == outboxrow.Update })
+	updates := lists.Keep(changes, func(c Change) bool { return c.Definition.Name == last && c.Kind == outboxrow.Update })
 	p.isMarkedByUpdate = all(s.Orders, func(order Order) bool {
 		return slices.ContainsFunc(rowsOf(order.Token, updates), func(c Change) bool { return mayBeMark(record.Trails, order.Token, c) })
 	})
@@ -81,7 +82,7 @@ func (s Seen) rowsAddedFor(o OrderRows) (added []Change) {
 }
 
 func rowsOf(order string, changes []Change) []Change {
-	return keep(changes, func(c Change) bool { return slices.Contains(c.Orders, order) })
+	return lists.Keep(changes, func(c Change) bool { return slices.Contains(c.Orders, order) })
 }
 
 // trailsOf returns a trail for each message that holds a name of the order with that index, or a key of one of its rows. It is
@@ -92,12 +93,12 @@ func (s Seen) trailsOf(o OrderRows, index int, added []Change, entries []eventpa
 	for _, column := range o.idColumns() {
 		names = append(names, valueOf(own.Row, column))
 	}
-	later := keep(s.Publishes, func(p Publish) bool { return p.At >= own.At })
-	publishes := keep(later, func(p Publish) bool { return holdsAny(p.Message, names) })
+	later := lists.Keep(s.Publishes, func(p Publish) bool { return p.At >= own.At })
+	publishes := lists.Keep(later, func(p Publish) bool { return holdsAny(p.Message, names) })
 	if len(publishes) == 0 { // the event may be in a format that cannot be read
 		publishes = later
 	}
-	entries = keep(entries, func(e eventpath.Entry) bool { return e.Names(token) })
+	entries = lists.Keep(entries, func(e eventpath.Entry) bool { return e.Names(token) })
 	for _, p := range publishes {
 		trails = append(trails, eventpath.Trail{Order: token, Publisher: p.By, PublishedAt: int64(p.At), Entries: entries})
 	}

@@ -1,6 +1,10 @@
 package infer
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+)
 
 func TestPendingCountsTheRowsThatChangeAfterThePublish(t *testing.T) {
 	const mail, position = `,INSERT mails id[bigint]:EVENT`, `UPDATE readers name[text]:'mailer' seen[bigint]:EVENT`
@@ -70,7 +74,7 @@ func TestTheEventIsTheMessageThatTheConsumerGets(t *testing.T) {
 	}
 	for topic, want := range map[string]string{"": "body:$.placed or body:$.order", "placed": "body:$.placed"} {
 		seen := service{changes: changes, messages: []string{plainEvent, `placed||Event-Id=9ROW|{"placed":ROW}`}}.watch()
-		seen.Delivered = keep(seen.Messages, func(m Message) bool { return m.Topic == topic })
+		seen.Delivered = lists.Keep(seen.Messages, func(m Message) bool { return m.Topic == topic })
 		if got := seen.Infer(false).Order; got.Value != want {
 			t.Errorf("the consumer reads %q: the order is in %+v, want %s", topic, got, want)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // pending returns the query that counts the rows whose events are not out yet. All rows must have ended in the same way.
@@ -35,7 +36,7 @@ type mark struct {
 
 // bestCommonMark returns a mark that all rows have in the last of their versions.
 func bestCommonMark(rows []Change, versionsOf func(Change) []Change) (mark, bool) {
-	marks := keep(finalMarks(versionsOf(rows[0])), func(m mark) bool {
+	marks := lists.Keep(finalMarks(versionsOf(rows[0])), func(m mark) bool {
 		return all(rows, func(c Change) bool { return slices.Contains(finalMarks(versionsOf(c)), m) })
 	})
 	return best(marks, func(m mark) []bool { return []bool{markNamePattern.MatchString(m.column), m.isState} })
@@ -54,7 +55,7 @@ func finalMarks(versions []Change) (marks []mark) {
 		return nil
 	}
 	last, earlier := versions[len(versions)-1], versions[:len(versions)-1]
-	for _, c := range keep(last.Row, func(c outboxrow.Column) bool { return !c.IsNull }) {
+	for _, c := range lists.Keep(last.Row, func(c outboxrow.Column) bool { return !c.IsNull }) {
 		name := last.Definition.SQL(c.Name)
 		switch isNew := all(earlier, func(v Change) bool { return valueOf(v.Row, c.Name) != c.Value }); {
 		case isNew && c.Type == "boolean":

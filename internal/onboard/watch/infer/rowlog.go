@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // rowLog replays the changes, so that a query can be tried at any earlier moment. A moment is a number of changes.
@@ -54,7 +55,7 @@ func newRowLog(changes []Change) rowLog {
 		}
 		row.versions = append(row.versions, version)
 	}
-	log.tables = keep(log.tables, func(t *Table) bool { return !isUnreadable[t] })
+	log.tables = lists.Keep(log.tables, func(t *Table) bool { return !isUnreadable[t] })
 	return log
 }
 
@@ -67,7 +68,7 @@ func cellsOf(row outboxrow.Row, earlier *rowVersion) map[cellName]cell {
 			return slices.ContainsFunc(row, func(c outboxrow.Column) bool { return c.Name == name.column })
 		})
 	}
-	for _, c := range keep(row, func(c outboxrow.Column) bool { return !c.IsNull }) {
+	for _, c := range lists.Keep(row, func(c outboxrow.Column) bool { return !c.IsNull }) {
 		cells[cellName{column: c.Name}] = cell{c.Value, c.Type}
 		var document map[string]any
 		decoder := json.NewDecoder(strings.NewReader(c.Value))
@@ -143,5 +144,5 @@ func (c rowChange) changedCells() []cellName {
 	if c.before == nil || c.after == nil {
 		return nil
 	}
-	return keep(cellNames(c.before, c.after), func(name cellName) bool { return c.before.cells[name] != c.after.cells[name] })
+	return lists.Keep(cellNames(c.before, c.after), func(name cellName) bool { return c.before.cells[name] != c.after.cells[name] })
 }

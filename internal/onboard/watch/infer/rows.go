@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
@@ -35,7 +36,7 @@ func (s Seen) RowsByToken() (OrderRows, bool) {
 	found := s.findRows("", func(o Order, c outboxrow.Column) bool { return c.Type != "bytea" && hasToken(c.Value, o.Token) })
 	// A reservation may have the token too. The answer has the id of the order's own row.
 	if byAnswer, ok := s.RowsByAnswer(); ok && !byAnswer.IsInOutbox() {
-		if rows, ok := s.bestRows(keep(found, func(o OrderRows) bool { return o.Table == byAnswer.Table && o.Column != byAnswer.Column })); ok {
+		if rows, ok := s.bestRows(lists.Keep(found, func(o OrderRows) bool { return o.Table == byAnswer.Table && o.Column != byAnswer.Column })); ok {
 			return rows, true
 		}
 	}
@@ -55,7 +56,7 @@ func (s Seen) RowsByAnswer() (OrderRows, bool) {
 		})...)
 	}
 	// An answer also repeats values of the request, so only a column that the database keeps unique is the row's id.
-	return s.bestRows(keep(found, func(o OrderRows) bool { return slices.Contains(o.Table.Unique, o.Column) && !s.isUnnamedPart(o) }))
+	return s.bestRows(lists.Keep(found, func(o OrderRows) bool { return slices.Contains(o.Table.Unique, o.Column) && !s.isUnnamedPart(o) }))
 }
 
 // isUnnamedPart reports whether the rows are parts of an order, such as its lines, by which no event can be found. Such a row
@@ -67,7 +68,7 @@ func (s Seen) isUnnamedPart(o OrderRows) bool {
 	own := o.rows[0]
 	together := s.inserts(func(c Change) bool { return c.Transaction == own.Transaction })
 	var inEvent []string
-	for _, c := range keep(together, func(c Change) bool { return isOutbox(c.Definition) }) {
+	for _, c := range lists.Keep(together, func(c Change) bool { return isOutbox(c.Definition) }) {
 		inEvent = append(inEvent, valuesIn(c.Row)...)
 	}
 	return !s.hasNameAmong(own, inEvent) && slices.ContainsFunc(together, func(parent Change) bool {
@@ -78,7 +79,7 @@ func (s Seen) isUnnamedPart(o OrderRows) bool {
 // hasNameAmong reports whether one of the values is in the row, and in no row that another transaction has added to its table.
 func (s Seen) hasNameAmong(row Change, values []string) bool {
 	others := s.inserts(func(c Change) bool { return c.Definition == row.Definition && c.Transaction != row.Transaction })
-	return slices.ContainsFunc(keep(row.Row, canBeID), func(column outboxrow.Column) bool {
+	return slices.ContainsFunc(lists.Keep(row.Row, canBeID), func(column outboxrow.Column) bool {
 		return slices.Contains(values, column.Value) && all(others, func(c Change) bool { return valueOf(c.Row, column.Name) != column.Value })
 	})
 }
@@ -98,10 +99,10 @@ func answerRules(o Order) (rules []string) {
 func (s Seen) findRows(answerRule string, holds func(Order, outboxrow.Column) bool) (found []OrderRows) {
 	creations := s.creations()
 	for _, first := range creations {
-		for _, column := range keep(first.Row, func(c outboxrow.Column) bool { return holds(s.Orders[0], c) }) {
+		for _, column := range lists.Keep(first.Row, func(c outboxrow.Column) bool { return holds(s.Orders[0], c) }) {
 			candidate := OrderRows{Table: first.Definition, Column: column.Name, AnswerRule: answerRule}
 			for _, o := range s.Orders {
-				rows := keep(creations, func(c Change) bool {
+				rows := lists.Keep(creations, func(c Change) bool {
 					return c.Definition == first.Definition && slices.ContainsFunc(c.Row, func(c outboxrow.Column) bool { return c.Name == column.Name && holds(o, c) })
 				})
 				candidate.rows = append(candidate.rows, rows[:min(1, len(rows))]...)
@@ -131,7 +132,7 @@ func (s Seen) followsMark(o OrderRows) bool {
 
 // marksOf returns the changes to rows of an outbox that name the first order.
 func (s Seen) marksOf(o OrderRows) []Change {
-	return keep(s.Changes, func(c Change) bool {
+	return lists.Keep(s.Changes, func(c Change) bool {
 		return c.Kind != outboxrow.Insert && isOutbox(c.Definition) && slices.Contains(valuesIn(c.Row), valueOf(o.rows[0].Row, o.Column))
 	})
 }
@@ -162,10 +163,10 @@ func canBeID(c outboxrow.Column) bool {
 // idColumns lists the columns by which an event may name its order. Column comes first, and then the primary key.
 func (o OrderRows) idColumns() []string {
 	columns := append([]string{o.Column}, o.Table.Key...)
-	for _, c := range keep(o.rows[0].Row, canBeID) {
+	for _, c := range lists.Keep(o.rows[0].Row, canBeID) {
 		columns = append(columns, c.Name)
 	}
-	return keep(columns, func(column string) bool { return areDistinct(o.values(column)) })
+	return lists.Keep(columns, func(column string) bool { return areDistinct(o.values(column)) })
 }
 
 // committed returns the manifest's query. The events name their orders by idColumn.

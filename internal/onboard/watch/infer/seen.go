@@ -9,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
@@ -87,7 +88,7 @@ func (s Seen) CountInserts() int { return len(s.inserts(func(Change) bool { retu
 
 // inserts returns the inserted rows for which the condition holds.
 func (s Seen) inserts(matches func(Change) bool) []Change {
-	return keep(s.Changes, func(c Change) bool { return c.Kind == outboxrow.Insert && matches(c) })
+	return lists.Keep(s.Changes, func(c Change) bool { return c.Kind == outboxrow.Insert && matches(c) })
 }
 
 // isOutbox reports whether the table seems to hold events. Its rows may be deleted, so it is a poor record of the orders.
@@ -120,10 +121,6 @@ func hasToken(value, token string) bool {
 // plainName returns a name in lower case and without separators, so that eventId, event_id and Event-Id are the same.
 func plainName(name string) string {
 	return strings.NewReplacer("-", "", "_", "", ".", "").Replace(strings.ToLower(name))
-}
-
-func keep[T any](list []T, matches func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(list), func(x T) bool { return !matches(x) })
 }
 
 func all[T any](list []T, matches func(T) bool) bool {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -70,7 +71,7 @@ func (s Seen) studyOf(rows OrderRows, timelines []*Timeline) *Study {
 	if outbox := s.pathOf(rows).outbox; len(outbox) > 0 {
 		st.outbox = outbox[0].Definition
 	}
-	st.businessTables = keep(st.log.tables, func(t *Table) bool {
+	st.businessTables = lists.Keep(st.log.tables, func(t *Table) bool {
 		return t == rows.Table || !isOutbox(t) && t != st.outbox
 	})
 	return st
@@ -139,7 +140,7 @@ func (st *Study) AddedOrders(t *Timeline) (names []string) {
 // IDRule returns the rule that finds the id of a new order in the answer to its only step, or "".
 func (st *Study) IDRule(t *Timeline) string {
 	added := st.AddedOrders(t)
-	rule, _ := best(keep(answerRules(t.Order), func(rule string) bool { return slices.Contains(added, find(rule, t.Answer)) }),
+	rule, _ := best(lists.Keep(answerRules(t.Order), func(rule string) bool { return slices.Contains(added, find(rule, t.Answer)) }),
 		func(rule string) []bool { return []bool{rule == st.orders.AnswerRule} })
 	return rule
 }

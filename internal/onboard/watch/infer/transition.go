@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // Transition is the change of state with which an order gets its first event. A row that has not made it, such as a draft
@@ -16,12 +17,12 @@ type Transition struct{ Table, Column, State string }
 // has also added a row that can stand for the order.
 func (s Seen) TransitionIn(step Step) Transition {
 	own := s.Changes[step.Start:max(step.Start, step.Answered)]
-	added := keep(own, func(c Change) bool { return c.Kind == outboxrow.Insert && !c.IsByConsumer })
+	added := lists.Keep(own, func(c Change) bool { return c.Kind == outboxrow.Insert && !c.IsByConsumer })
 	if len(added) == 0 || !all(added, holdsEvent) {
 		return Transition{}
 	}
 	// A payment may change its order too. The request is about the newer row.
-	for _, row := range slices.Backward(keep(s.Changes[:step.Start], func(c Change) bool { return c.Kind == outboxrow.Insert && !holdsEvent(c) })) {
+	for _, row := range slices.Backward(lists.Keep(s.Changes[:step.Start], func(c Change) bool { return c.Kind == outboxrow.Insert && !holdsEvent(c) })) {
 		before := row
 		for _, version := range s.laterVersions(row) {
 			if column := changedState(before, version); column != "" && version.Transaction == added[0].Transaction {
@@ -46,7 +47,7 @@ func changedState(before, after Change) string {
 // creations returns the changes with which an order may have come into being.
 func (s Seen) creations() []Change {
 	if t := s.Transition; t.Table != "" {
-		return keep(s.Changes, func(c Change) bool { return c.Definition.Name == t.Table && valueOf(c.Row, t.Column) == t.State })
+		return lists.Keep(s.Changes, func(c Change) bool { return c.Definition.Name == t.Table && valueOf(c.Row, t.Column) == t.State })
 	}
 	return s.inserts(func(c Change) bool { return !slices.Contains(s.StepTables, c.Definition.Name) })
 }
@@ -57,7 +58,7 @@ func (s Seen) afterTransition(committed Key, table *Table) Key {
 	var states []string
 	for _, row := range s.creations() {
 		hasPassed := false
-		for _, version := range keep(s.laterVersions(row), func(c Change) bool { return c.Kind == outboxrow.Update }) {
+		for _, version := range lists.Keep(s.laterVersions(row), func(c Change) bool { return c.Kind == outboxrow.Update }) {
 			if state := valueOf(version.Row, t.Column); hasPassed || state == t.State {
 				states, hasPassed = append(states, table.Literal(state)), true
 			}

@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // versionsOf returns an inserted row and its updates.
 func (s Seen) versionsOf(inserted Change) []Change {
-	return append([]Change{inserted}, keep(s.laterVersions(inserted), func(c Change) bool { return c.Kind == outboxrow.Update })...)
+	return append([]Change{inserted}, lists.Keep(s.laterVersions(inserted), func(c Change) bool { return c.Kind == outboxrow.Update })...)
 }
 
 // laterVersions returns the updates and the deletion of an inserted row.
@@ -18,14 +19,14 @@ func (s Seen) laterVersions(inserted Change) []Change {
 		keyColumns = inserted.Definition.Unique
 	}
 	// A table that is partitioned by its rows' state has that state in its key.
-	key := keep(inserted.Row, func(c outboxrow.Column) bool {
+	key := lists.Keep(inserted.Row, func(c outboxrow.Column) bool {
 		return slices.Contains(keyColumns, c.Name) && !stateNamePattern.MatchString(c.Name)
 	})
-	versions := keep(s.Changes, func(c Change) bool {
+	versions := lists.Keep(s.Changes, func(c Change) bool {
 		return c.Definition == inserted.Definition && c.Kind != outboxrow.Insert && c.Row.HasKey(key)
 	})
 	// Without a primary key, the log does not say which row was deleted. A queue deletes its oldest row first.
-	blindDeletes := keep(s.Changes, func(c Change) bool {
+	blindDeletes := lists.Keep(s.Changes, func(c Change) bool {
 		return c.Definition == inserted.Definition && c.Kind == outboxrow.Delete && len(c.Row) == 0
 	})
 	age := slices.IndexFunc(s.inserts(func(c Change) bool { return c.Definition == inserted.Definition }), func(c Change) bool {
