@@ -123,6 +123,10 @@ func (c *conn) pace() frame.Pace {
 	return frame.Pace{}
 }
 
+func (r *SkipRoom) limitSteps(longest time.Duration) {
+	r.Now, r.Usual = min(r.Now, longest), min(r.Usual, longest)
+}
+
 func (r *SkipRoom) limitBy(c *conn) {
 	pace := c.pace()
 	isServersTurn := !c.hasServerSpoken || c.hasClientLastWord && !pace.IsOnlyForRequests
@@ -140,7 +144,10 @@ func (r *SkipRoom) limitBy(c *conn) {
 			r.Now = 0
 		}
 		if c.isReplicationStream {
-			r.Now, r.Usual = min(r.Now, streamStep), min(r.Usual, streamStep)
+			r.limitSteps(streamStep)
+		}
+		if pace.IdleTimeout > 0 { // a longer step would end a busy client's session, and with it a bug such as a stale snapshot
+			r.limitSteps(pace.IdleTimeout / 2)
 		}
 		if pace.MaxQuiet > 0 && (c.hasClientLastWord || !pace.IsOnlyForRequests) {
 			r.Now, r.Usual = min(r.Now, max(0, pace.MaxQuiet-c.skippedWhileQuiet)), min(r.Usual, pace.MaxQuiet)

@@ -45,6 +45,8 @@ type Pacer interface{ Pace() Pace }
 // Pace says how long a client bears a quiet server. The zero value means for ever.
 type Pace struct {
 	MaxQuiet time.Duration
+	// IdleTimeout is the other way round: the server hangs up on a client that has been quiet for so long.
+	IdleTimeout time.Duration
 	// IsOnlyForRequests means that MaxQuiet counts only while the last word was the client's.
 	IsOnlyForRequests bool
 	// Heartbeat is a frame that the proxy may send in the server's name, between any two frames.

@@ -32,6 +32,7 @@ func (c *Conversation) readCommand(p packet) {
 		r.Statement = c.parseStatement(c.latestSQL, p.isTruncated())
 		if r.RequestHash = r.Statement.SQLHash; r.Statement.TouchesNoData {
 			c.noteHeartbeatPeriod(c.latestSQL)
+			c.noteWaitTimeout(c.latestSQL)
 		}
 		c.beginExchange(r, r.Statement.Label)
 	case prepareCommand, executeCommand, bulkExecuteCommand, fetchCommand, longDataCommand, resetStatementCommand, closeStatementCommand:
@@ -96,7 +97,7 @@ func (c *Conversation) beginWithoutSQL(r *request, name string, stage replyStage
 // beginReset begins the exchange of a command that makes the session as good as new, like PostgreSQL's DISCARD ALL.
 func (c *Conversation) beginReset(r *request, stage replyStage) {
 	clear(c.statementsByID)
-	c.latestPrepared = nil
+	c.latestPrepared, c.waitTimeout = nil, 0
 	if !c.transaction.expected.isOpen {
 		c.beginWithoutSQL(r, "discard", stage)
 		return

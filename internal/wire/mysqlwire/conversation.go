@@ -40,6 +40,7 @@ type Conversation struct {
 	databases       []string
 	stream          *binlogStream // nil unless the server is sending its binary log
 	heartbeatPeriod time.Duration
+	waitTimeout     time.Duration // 0 unless the client has set it
 }
 
 var (

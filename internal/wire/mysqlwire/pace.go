@@ -24,10 +24,23 @@ func (c *Conversation) noteHeartbeatPeriod(sql string) {
 	}
 }
 
+var waitTimeoutPattern = regexp.MustCompile(`(?i)\bwait_timeout\s*:?=\s*(\w+)`)
+
+func (c *Conversation) noteWaitTimeout(sql string) {
+	if m := waitTimeoutPattern.FindStringSubmatch(sql); m != nil {
+		c.waitTimeout = 0 // as after DEFAULT
+		if seconds, err := strconv.ParseInt(m[1], 10, 32); err == nil {
+			c.waitTimeout = time.Duration(seconds) * time.Second
+		}
+	}
+}
+
 // Pace implements [frame.Pacer]. Only a reader of the binary log that has asked for heartbeats minds a quiet server.
 func (c *Conversation) Pace() frame.Pace {
 	switch {
-	case c.stream == nil || c.heartbeatPeriod == 0:
+	case c.stream == nil:
+		return frame.Pace{IdleTimeout: c.waitTimeout}
+	case c.heartbeatPeriod == 0:
 		return frame.Pace{}
 	case c.stream.isSemiSync: // its acknowledgements restart the sequence numbers
 		return frame.Pace{WhyNoSkip: "reads the binary log semi-synchronously, and expects heartbeats"}
