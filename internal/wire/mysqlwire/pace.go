@@ -1,6 +1,7 @@
 package mysqlwire
 
 import (
+	"cmp"
 	"encoding/binary"
 	"hash/crc32"
 	"regexp"
@@ -24,12 +25,19 @@ func (c *Conversation) noteHeartbeatPeriod(sql string) {
 	}
 }
 
-var waitTimeoutPattern = regexp.MustCompile(`(?i)\bwait_timeout\s*:?=\s*(\w+)`)
+// defaultWaitTimeout is how long MySQL and MariaDB keep an idle session that has set no timeout of its own.
+const defaultWaitTimeout = 8 * time.Hour
 
+var waitTimeoutPattern = regexp.MustCompile(`(?i)\b(?:(global|persist)(?:\s+|\.))?wait_timeout\s*:?=\s*(\w+)`)
+
+// noteWaitTimeout ignores a global setting, which leaves this session's own timeout as it is.
 func (c *Conversation) noteWaitTimeout(sql string) {
-	if m := waitTimeoutPattern.FindStringSubmatch(sql); m != nil {
+	if !strings.Contains(sql, "=") {
+		return
+	}
+	if m := waitTimeoutPattern.FindStringSubmatch(sql); m != nil && m[1] == "" {
 		c.waitTimeout = 0 // as after DEFAULT
-		if seconds, err := strconv.ParseInt(m[1], 10, 32); err == nil {
+		if seconds, err := strconv.ParseInt(m[2], 10, 32); err == nil {
 			c.waitTimeout = time.Duration(seconds) * time.Second
 		}
 	}
@@ -39,7 +47,7 @@ func (c *Conversation) noteWaitTimeout(sql string) {
 func (c *Conversation) Pace() frame.Pace {
 	switch {
 	case c.stream == nil:
-		return frame.Pace{IdleTimeout: c.waitTimeout}
+		return frame.Pace{IdleTimeout: cmp.Or(c.waitTimeout, defaultWaitTimeout)}
 	case c.heartbeatPeriod == 0:
 		return frame.Pace{}
 	case c.stream.isSemiSync: // its acknowledgements restart the sequence numbers

@@ -11,7 +11,9 @@ func TestThePaceFollowsTheSessionsWaitTimeout(t *testing.T) {
 	for sql, want := range map[string]time.Duration{
 		"SET SESSION wait_timeout = 2":                  2 * time.Second,
 		"SET autocommit=0, @@session.WAIT_TIMEOUT=600":  10 * time.Minute,
-		"SET wait_timeout = DEFAULT":                    0,
+		"SET wait_timeout = DEFAULT":                    8 * time.Hour,
+		"SET GLOBAL wait_timeout = 2":                   time.Minute,
+		"SET @@global.wait_timeout = 2":                 time.Minute,
 		"SET innodb_lock_wait_timeout = 2":              time.Minute,
 		"UPDATE jobs SET wait_timeout = 2 WHERE id = 1": time.Minute,
 	} {
