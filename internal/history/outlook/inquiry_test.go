@@ -155,18 +155,6 @@ func TestTheTimeHardlyMovesForARelayThatDoesNotLook(t *testing.T) {
 	}
 }
 
-// The restart can have left a lease only on a row that is still pending.
-func TestTheTimeMovesInLongStepsAfterTheRestartOfASettledRelay(t *testing.T) {
-	for pending, want := range map[int64]int{0: 3, 1: 10} {
-		w, steps := owingAnEvent(t, stated(), pending), 0
-		w.pollEvery = second
-		w.react[history.ProbeRestart] = func() { w.react[history.ProbeTime] = func() { steps++ } }
-		if w.waitForVerdict(); steps != want {
-			t.Errorf("with %d pending rows the time moves in %d steps, want %d", pending, steps, want)
-		}
-	}
-}
-
 // A consumer stores the event, and retries the stored events once a minute.
 func TestAConsumersTimerIsWaitedFor(t *testing.T) {
 	for hasTimer, want := range map[bool]history.Delivery{true: history.Late, false: history.Lost} {

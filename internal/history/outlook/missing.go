@@ -19,7 +19,7 @@ func (w hopRules) awaitMissing(n int) {
 		return
 	}
 	w.awaitWork(n)
-	w.addFor(Backoff, w.role, w.backoffEnd())
+	w.addFor(Backoff, w.role, w.backoffEnd(w.now, w.longestOutage))
 	if n == deadlinesUntilProbe {
 		w.awaitHeldMessage(w.progressAt(), w.timeForStuckConsumer())
 	}
@@ -84,8 +84,8 @@ func (w waitRules) openRequestsEnd(budgetEnd time.Duration) (end time.Duration) 
 
 // backoffEnd covers the pause that a client with exponential backoff may make after the longest outage. Only a new failure can begin another
 // such pause, so neither progress nor a stall of the harness starts this wait again.
-func (w hopRules) backoffEnd() time.Duration {
-	return w.health.undisturbedSince(w.now, w.Limits.DryRun) + outageBackoffFactor*w.Limits.shorten(w.longestOutage)
+func (f *Fold) backoffEnd(now, longestOutage time.Duration) time.Duration {
+	return f.health.undisturbedSince(now, f.Limits.DryRun) + outageBackoffFactor*f.Limits.shorten(longestOutage)
 }
 
 // awaitHeldMessage waits for so long while the broker holds an input of the hop.

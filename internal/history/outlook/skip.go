@@ -53,9 +53,12 @@ func (p Pace) isRelayOwedPolls(now time.Duration) bool {
 	if len(f.ledgers.events.missing) == 0 || len(f.health.firedAtByActiveFault) > 0 || f.Limits.Recheck {
 		return false
 	}
-	since := f.health.undisturbedSince(now, f.Limits.DryRun)
-	made, timeLeft := f.relays.polls.countSince(since), since+outageBackoffFactor*f.health.longestOutage-now
-	return made > 0 && timeLeft > 0 && timeLeft < time.Duration(pollsAfterOutage-made)*maxSkip+maxLateSkip
+	timeLeft := f.backoffEnd(now, f.health.longestOutage) - now
+	if timeLeft <= 0 {
+		return false
+	}
+	made := f.relays.polls.countSince(f.health.undisturbedSince(now, f.Limits.DryRun))
+	return made > 0 && timeLeft < time.Duration(pollsAfterOutage-made)*maxSkip+maxLateSkip
 }
 
 const quietTimePerStep = 4

@@ -41,7 +41,7 @@ func (p probeRules) nextTimeStep() time.Duration {
 	default:
 		p.awaitNextLook(since, p.Limits.deadlines(1)/4, p.Limits.shorten(quietTime))
 	}
-	return p.timeAfter(moved) - moved
+	return p.Limits.timeAfter(moved) - moved
 }
 
 // isLookingForWork reports whether the role may notice a stored time that has moved. The harness cannot see whether it looks at its keys
@@ -67,16 +67,14 @@ func (p probeRules) decidesVerdict() bool {
 	return max(p.owed.changedAt, p.owed.lastArrivalAt) > order.at // the extra order's own event shows that too
 }
 
-// timeAfter returns how far the time has moved in all after the next step. The short steps let a lease end before its row expires. A
-// recheck does without them, and so does a role that has no input left when the verdict is already decided.
-func (p probeRules) timeAfter(moved time.Duration) time.Duration {
-	takesLongSteps := p.Limits.Recheck || p.isSettled && !p.decidesVerdict()
+// timeAfter returns how far the time has moved in all after the next step. A recheck takes the two long steps only.
+func (l Limits) timeAfter(moved time.Duration) time.Duration {
 	switch {
-	case moved < LongestLease && (takesLongSteps || 3*moved > LongestLease): // no small step is left before LongestLease
+	case moved < LongestLease && (l.Recheck || 3*moved > LongestLease): // no small step is left before LongestLease
 		return LongestLease
 	case moved < LongestLease:
 		return 2 * moved
-	case takesLongSteps:
+	case l.Recheck:
 		return longestDelay
 	}
 	return min(3*moved, longestDelay)
