@@ -89,15 +89,15 @@ func (s *scheduler) runBlamedCell(ctx context.Context, w Worker, chain chainResu
 	if !chain.hasPassed {
 		s.queue.countChainFailure(c)
 	}
-	begin, purpose := time.Now(), gate.ForCell
-	if w.newTriager().ShowsNewCause(ctx, chain.Trial) {
+	begin, purpose, blamed := time.Now(), gate.ForCell, chain.withViolationsOf(index)
+	if w.newTriager().ShowsNewCause(ctx, blamed) {
 		purpose = gate.ForNewBug
 	}
 	t, err := w.executeFor(ctx, c.Scenario, purpose, trial.Options{})
 	if err != nil {
 		return fmt.Errorf("%s: %w", c, err)
 	}
-	t.Replays = triage.Replay{Properties: triage.ViolatedProperties(chain.withViolationsOf(index).Judgement), Took: time.Since(begin)}
+	t.Replays = triage.Replay{Properties: triage.ViolatedProperties(blamed.Judgement), Took: time.Since(begin)}
 	return s.finishCell(ctx, w, c, t)
 }
 

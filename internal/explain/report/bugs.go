@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -91,12 +90,24 @@ func (f Finding) causeName() string {
 	return f.Story.Cause.Name
 }
 
+// orderSighting is what is known of a violation before it has been replayed and given its lines.
+type orderSighting struct {
+	Sighting
+	order string
+}
+
+func (f Finding) sighting() orderSighting {
+	return orderSighting{Sighting{Fault: f.Fault, Cause: f.causeName(), Outcome: f.Outcome}, f.Order}
+}
+
 // MayShareRoot reports whether [Bugs] could group two violations, of which only the sighting and the order are known yet.
 func MayShareRoot(a, b Violation) bool {
-	asFinding := func(v Violation) Finding {
-		return Finding{Violation: Violation{Fault: v.Sighting.Fault, Outcome: v.Sighting.Outcome, Order: v.Order, Story: &story.Story{Cause: &story.Cause{Name: v.Sighting.Cause}}}}
-	}
-	return areRelatedCauses(a.Sighting.Cause, b.Sighting.Cause) && asFinding(a).sharesRootWith(asFinding(b))
+	return orderSighting{a.Sighting, a.Order}.sharesCauseWith(orderSighting{b.Sighting, b.Order})
+}
+
+func (s orderSighting) sharesCauseWith(other orderSighting) bool {
+	isInOtherRequest := slices.Contains(causesInRequests(), s.Cause) && operationOf(s.order) != operationOf(other.order)
+	return areRelatedCauses(s.Cause, other.Cause) && !isInOtherRequest && !s.hitsOtherCodeThan(other.Sighting)
 }
 
 // sharesRootWith reports whether the two violations look alike, and nothing shows that they lie in different code.
@@ -104,14 +115,12 @@ func (f Finding) sharesRootWith(other Finding) bool {
 	switch {
 	case f.Property.knownFailureReason(f.Violation) != other.Property.knownFailureReason(other.Violation):
 		return false
-	case f.hasOtherLinesThan(other), f.hitsOtherCodeThan(other):
+	case f.hasOtherLinesThan(other), f.sighting().hitsOtherCodeThan(other.sighting().Sighting):
 		return false
 	case f.causeName() == "" || other.causeName() == "":
 		return f.symptom() == other.symptom() || f.isOtherViewOf(other)
-	case slices.Contains(causesInRequests(), f.causeName()) && f.operation() != other.operation():
-		return false
 	}
-	return areRelatedCauses(f.causeName(), other.causeName())
+	return f.sighting().sharesCauseWith(other.sighting())
 }
 
 // isOtherViewOf reports whether two properties object to what one fault did to one order.
@@ -127,8 +136,8 @@ func (f Finding) symptom() string {
 	return f.Property.Name + " " + numberedWordPattern.ReplaceAllString(ViolationTitle(f.Violation), "N")
 }
 
-func (f Finding) operation() string {
-	name, _ := manifest.SplitToken(f.Order)
+func operationOf(order string) string {
+	name, _ := manifest.SplitToken(order)
 	return name
 }
 
@@ -144,14 +153,14 @@ func (f Finding) hasOtherLinesThan(other Finding) bool {
 
 // hitsOtherCodeThan reports whether something went missing in both violations, after faults in different programs. That
 // says nothing about a duplicate, which a fault in the relay provokes as well as one in the consumer.
-func (f Finding) hitsOtherCodeThan(other Finding) bool {
-	if f.Outcome == "" || other.Outcome == "" {
+func (s Sighting) hitsOtherCodeThan(other Sighting) bool {
+	if s.Outcome == "" || other.Outcome == "" {
 		return false
 	}
 	// Each client has its own timeouts, and its own way to connect again.
-	stallsInTwoWays := f.Outcome != properties.Lost && other.causeName() != "" && f.causeName() != other.causeName()
-	byServer := stallsInTwoWays || strings.HasPrefix(f.Fault, string(faults.Silence))
-	mine, others := faultedPrograms(f.Fault, byServer), faultedPrograms(other.Fault, byServer)
+	stallsInTwoWays := s.Outcome != properties.Lost && other.Cause != "" && s.Cause != other.Cause
+	byServer := stallsInTwoWays || strings.HasPrefix(s.Fault, string(faults.Silence))
+	mine, others := faultedPrograms(s.Fault, byServer), faultedPrograms(other.Fault, byServer)
 	return len(mine) > 0 && len(others) > 0 && !slices.ContainsFunc(mine, func(name string) bool { return slices.Contains(others, name) })
 }
 
@@ -200,9 +209,9 @@ func causesInRequests() []string {
 
 // explains reports whether a sighting of the property, which may not have been replayed, belongs to this bug.
 func (b Bug) explains(property string, s Sighting) bool {
-	seen := Finding{Violation: Violation{Fault: s.Fault, Outcome: s.Outcome}}
+	seen := Sighting{Fault: s.Fault, Outcome: s.Outcome}
 	return slices.ContainsFunc(b.findings(), func(f Finding) bool {
-		isAlike := areRelatedCauses(f.causeName(), s.Cause) && !f.hitsOtherCodeThan(seen)
+		isAlike := areRelatedCauses(f.causeName(), s.Cause) && !f.sighting().hitsOtherCodeThan(seen)
 		return f.Property.Name == property && (f.Sighting == s || isAlike)
 	})
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -21,9 +22,9 @@ type proof struct {
 
 // proofsOf returns the violations of the same bug that have been reproduced, or are being replayed. The caller holds the lock.
 func (f *Findings) proofsOf(property string, seen report.Violation) []proof {
-	return slices.DeleteFunc(slices.Clone(f.proofs), func(p proof) bool {
+	return lists.Keep(f.proofs, func(p proof) bool {
 		isRefuted := p.entry.Reproduced.Runs > 0 && p.entry.Reproduced.Failed == 0
-		return p.property != property || isRefuted || !report.MayShareRoot(p.seen, seen)
+		return p.property == property && !isRefuted && report.MayShareRoot(p.seen, seen)
 	})
 }
 

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -18,6 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -180,7 +180,7 @@ func (tr *Triager) reportEntryIfNewViolation(property string, seen report.Violat
 	hasEnough, cause := f.hasEnoughFindings(property, t.Scenario, t.IsRandom), seen.Sighting.Cause
 	if f.IsQuick && cause != "" && !t.IsShortened { // a trial with short waits is no evidence for a new cause
 		// This trial is paid for, and a related cause may describe the bug better.
-		ofSameCause := slices.DeleteFunc(f.proofsOf(property, seen), func(p proof) bool { return p.seen.Sighting.Cause != cause })
+		ofSameCause := lists.Keep(f.proofsOf(property, seen), func(p proof) bool { return p.seen.Sighting.Cause == cause })
 		hasEnough = f.isAnyAsSimple(ofSameCause, t.Scenario)
 	}
 	switch {
