@@ -333,8 +333,7 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 			cause.What, cause.Mend = "After a broken connection the relay keeps running, but does not query "+c.database.Noun+" until the next order.", "Poll again soon after every error."
 		}
 	case markedWithoutAck: // the name stays, because lists of known failures have it
-		const changesOfOneAttempt = 3 // a claim, a mark and a cleanup
-		if len(t.publishes) > 1 || len(c.publisher.outboxRowUpdates) > changesOfOneAttempt*(1+c.publisher.countRowsOfOtherDestinations()) || c.publisher.attempts().areSeveral() {
+		if c.publisher.gaveUpAfterAttempts() {
 			cause.What = fmt.Sprintf("After failed attempts the row is given up or marked as sent, although the %s never acknowledged the event.", c.noun) + c.publisher.attempts().describe()
 			cause.Mend = "Retry for as long as an outage can last. If giving up is the design, say so with limits.gives-up."
 		} else if c.publisher.publishesWithoutConfirms() {

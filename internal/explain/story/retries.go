@@ -22,7 +22,7 @@ func (c pathChecks) stoppedTryingDuringOutage() bool {
 	const pausesOfSilence = 4 // a pause that doubles would explain a silence of twice the longest one
 	t, tried := c.publisher.trace, c.publisher.attempts()
 	outage := t.outageOfDestination()
-	if outage == nil || !tried.areSeveral() {
+	if outage == nil || !tried.areSeveral() || c.publisher.skippedPublishAfterOutage() {
 		return false
 	}
 	var longestPause time.Duration
@@ -31,8 +31,35 @@ func (c pathChecks) stoppedTryingDuringOutage() bool {
 	}
 	last, end := len(tried.times)-1, outage.Healed.At
 	// The last failure may be recorded just after the outage.
-	return tried.times[last-1] < end && t.drainEndedAt-tried.times[last] > pausesOfSilence*longestPause &&
-		!t.publishes.Any(func(x *history.Exchange) bool { return x.SentAt() > end && x.Arrival() != nil })
+	return tried.times[last-1] < end && t.drainEndedAt-tried.times[last] > pausesOfSilence*longestPause && !t.hasPublishedSince(end)
+}
+
+func (t *orderTrace) hasPublishedSince(at time.Duration) bool {
+	return t.publishes.Any(func(x *history.Exchange) bool { return x.SentAt() > at && x.Arrival() != nil })
+}
+
+// gaveUpAfterAttempts reports whether more retries might have saved a row that has left the outbox.
+func (p publisherChecks) gaveUpAfterAttempts() bool {
+	const changesOfOneAttempt = 3 // a claim, a mark and a cleanup
+	hasManyChanges := len(p.outboxRowUpdates) > changesOfOneAttempt*(1+p.countRowsOfOtherDestinations())
+	hasRetried := len(p.trace.publishes) > 1 || hasManyChanges || p.attempts().areSeveral()
+	return hasRetried && !p.skippedPublishAfterOutage()
+}
+
+// skippedPublishAfterOutage reports whether the publisher reached the destination again, and then changed the row without a publish.
+// Its retries have lasted long enough. A relay does that if it finds the key that its first attempt has set with SET NX.
+func (p publisherChecks) skippedPublishAfterOutage() bool {
+	const lengthOfAttempt = time.Second // a later change may be a cleanup of the rows that were given up
+	outage := p.trace.outageOfDestination()
+	if outage == nil || p.trace.hasPublishedSince(outage.Healed.At) {
+		return false
+	}
+	return p.trace.exchanges.Any(func(x *history.Exchange) bool {
+		isAnswered := x.IsBetween(p.role, faults.Broker) && x.SentAt() > outage.Healed.At && x.Succeeded()
+		return isAnswered && !isPublish(x) && slices.ContainsFunc(p.outboxRowUpdates, func(tx history.Transaction) bool {
+			return tx.At > x.SentAt() && tx.At < x.SentAt()+lengthOfAttempt
+		})
+	})
 }
 
 // outageOfDestination returns the first outage between the publisher and the destination that the order has met, or nil.

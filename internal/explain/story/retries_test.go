@@ -41,3 +41,27 @@ func TestAttemptsAreCountedForOneEvent(t *testing.T) {
 		expect(t, want, s.tell(properties.NoLostEvent, "", history.Lost), cause, want)
 	}
 }
+
+func TestARelayThatOutlastsTheOutageIsNotToldToRetryLonger(t *testing.T) {
+	for name, c := range map[string]struct {
+		beforeLastUpdate time.Duration
+		answer           string
+		pending          int64
+		cause, phrase    string
+	}{
+		"its own key makes it mark the row":  {0, "", 0, markedWithoutAck, "!Retry for as long"},
+		"its own key makes it leave the row": {0, "", 1, "row-not-taken-up", "!Retry without"},
+		"the last attempt fails too":         {0, "LOADING", 1, retriesRunOut, "Retry without"},
+		"a cleanup takes the dead row":       {time.Minute, "", 0, markedWithoutAck, "Retry for as long"},
+	} {
+		s := scriptAfterRun(history.Baseline{Outbox: []string{"outbox"}}).place("o1")
+		s.send(relayBroker, history.WireHeld, history.Wire{Label: "publish", Order: "o1"}).fault(faults.Cut, relayBroker)
+		s.events[len(s.events)-1].Fault.Text = `cut at relay.0/broker "publish" #1 before, for 4s`
+		for range 4 {
+			s.wait(time.Second).commit(relayDB, "o1", "update outbox")
+		}
+		s.add(history.Event{Fault: &history.Fault{What: history.FaultHealed, On: relayBroker}}).ask(relayBroker, "api set idle", c.answer)
+		s.wait(c.beforeLastUpdate).commit(relayDB, "o1", "update outbox").pending(c.pending).wait(time.Minute).ask(relayDB, "select outbox idle", "")
+		expect(t, name, s.tell(properties.NoLostEvent, "", history.Lost), c.cause, c.phrase)
+	}
+}
