@@ -29,6 +29,8 @@ func TestTheReferenceIsThatOfTheCode(t *testing.T) {
 		item(r.Name, r.About)
 	}
 	b.WriteString("\n## Causes\n\n")
+	b.WriteString("A report may word a cause more exactly. For example, retries that run out are `marked-without-ack`\n" +
+		"if the row then leaves the outbox, as for a dead-letter table, and `retries-run-out` if it stays.\n\n")
 	causes := story.Causes()
 	for i, c := range causes {
 		// A cause may have several wordings, and the page needs only one.

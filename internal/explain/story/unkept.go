@@ -13,8 +13,8 @@ func (c settlementChecks) unkeptRules() []causeRule {
 			"The event goes out by Pub/Sub, which keeps nothing for a subscriber that is away or fails.",
 			"Publish to a stream. Read it in a consumer group, and acknowledge after the commit."}},
 		{properties.AppliedOnce, c.wasTakenWithoutAck, Cause{"taken-before-effect",
-			"The consumer pops the message from its list, so nothing is left to deliver again when its work is interrupted.",
-			"Move the message to a second list with BLMOVE, and remove it after the commit. If your library cannot, send the outbox row again until its effect has committed."}},
+			"The consumer pops the message from its list, and nothing delivers it again when its work is interrupted.",
+			"Move the message to a second list with BLMOVE, remove it after the commit, and requeue what a dead consumer has left there. If your library cannot, send the outbox row again until its effect has committed."}},
 	}
 }
 
