@@ -47,7 +47,7 @@ func (tr *Triager) ShowsNewCause(ctx context.Context, t Trial) bool {
 		if !p.Claimed || len(p.Violations) == 0 {
 			return false
 		}
-		explained, err := explain(ctx, t, p.Property, p.Violations[0])
+		explained, err := tr.explain(ctx, t, p.Property, p.Violations[0])
 		if seen := explained.seenIn(t); err == nil && seen.Sighting.Cause != "" {
 			tr.Findings.withLock(func() { isNew = len(tr.Findings.proofsOf(p.Property, seen)) == 0 })
 		}
@@ -73,7 +73,7 @@ func (tr *Triager) AddIfProven(ctx context.Context, chain Trial, cell scenario.S
 	f, sightingsByProperty := tr.Findings, map[string][]report.Sighting{}
 	for _, p := range chain.Judgement.Results {
 		for _, v := range violationsWorthExplaining(chain, p.Violations) {
-			explained, err := explain(ctx, chain, p.Property, v)
+			explained, err := tr.explain(ctx, chain, p.Property, v)
 			seen := explained.seenIn(chain)
 			if err != nil || !f.isProven(p.Property, seen, cell) {
 				return false

@@ -231,7 +231,7 @@ func (tr *Triager) replaceTrial(ctx context.Context, x *finding, t Trial, replay
 	if !ok {
 		return fmt.Errorf("replace the failure %s: its trial does not violate %s", x.basePath, x.property)
 	}
-	explained, err := explain(ctx, t, x.property, violation)
+	explained, err := tr.explain(ctx, t, x.property, violation)
 	if err != nil {
 		return err
 	}

@@ -4,8 +4,11 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -58,5 +61,27 @@ func TestReplaysThatWereCutShortProveLittle(t *testing.T) {
 			t.Errorf("the run ends: %t, and %q is told first", ends, got)
 		}
 		cancel()
+	}
+}
+
+func TestAnInterruptedRunReportsTheViolationThatItWasExplaining(t *testing.T) {
+	for takes, hasStory := range map[time.Duration]bool{time.Millisecond: true, time.Minute: false} {
+		synctest.Test(t, func(t *testing.T) {
+			tr := newTestTriager(t)
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer interrupt()
+			tr.Executor = ending{end: interrupt}
+			tr.findStory = func([]properties.Event, string, properties.Violation) *story.Story {
+				interrupt()
+				time.Sleep(takes)
+				return &story.Story{}
+			}
+			err := tr.AddTrial(ctx, lost(t, `app.0/postgres "commit" #1 after`), "stepwise")
+			time.Sleep(takes) // the abandoned explanation must end before the test does
+			got := tr.Findings.Result("").Properties[0].Violations
+			if len(got) != 1 || got[0].Scenario == "" || (got[0].Story != nil) != hasStory {
+				t.Errorf("the story takes %v: the violations are %+v, and the error is %v", takes, got, err)
+			}
+		})
 	}
 }

@@ -43,6 +43,9 @@ type Triager struct {
 	Log            *slog.Logger
 	// OnFinding gets one line for each new violation, before it is replayed. It may be nil.
 	OnFinding func(text string)
+
+	// findStory replaces [story.ExplainViolation] in tests.
+	findStory func([]properties.Event, string, properties.Violation) *story.Story
 }
 
 // Executor executes trials for a [Triager]. It is the Triager's only access to the target, the servers and the
@@ -78,30 +81,15 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 	// Every violation is saved before the first replay, because the job's next trial deletes the process logs of
 	// this trial.
 	var added []*finding
+	var interruption error
 	for _, p := range t.Judgement.Results {
-		for i, violation := range violationsWorthExplaining(t, p.Violations) {
-			explained, err := explain(ctx, t, p.Property, violation)
-			if err != nil {
-				return err
-			}
-			seen := explained.seenIn(t)
-			f.withLock(func() {
-				name := t.reportedName(p)
-				f.faultsAndCausesByProperty[name] = report.AddSighting(f.faultsAndCausesByProperty[name], seen.Sighting)
-			})
-			if i > 0 {
-				// A cell counts once, even if it affects several orders.
-				if ctx.Err() != nil {
-					break
-				}
-				continue
-			}
-			if record := tr.reportEntryIfNewViolation(t.reportedName(p), seen, t); record != nil {
-				record.Sighting = seen.Sighting
-				added = append(added, tr.addFinding(t, p, explained, record))
-				tr.announce(t.reportedName(p), p, violation)
-			}
+		x, err := tr.addViolations(ctx, t, p)
+		if interruption = cmp.Or(interruption, err); x != nil {
+			added = append(added, x)
 		}
+	}
+	if interruption != nil {
+		return interruption
 	}
 	for _, x := range added {
 		if err := tr.replayAndShrink(ctx, t, x); err != nil && !errors.Is(err, trial.ErrGivenUp) {
@@ -109,6 +97,38 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 		}
 	}
 	return nil
+}
+
+// addViolations adds a trial's violations of one property, and returns the finding if the first is new. If the run is interrupted
+// meanwhile, the first is saved without its story, because its cell and its property already count as violated.
+func (tr *Triager) addViolations(ctx context.Context, t Trial, p properties.Result) (added *finding, _ error) {
+	f, name := tr.Findings, t.reportedName(p)
+	for i, violation := range violationsWorthExplaining(t, p.Violations) {
+		explained, err := tr.explain(ctx, t, p.Property, violation)
+		if err != nil && (i > 0 || tr.hasStoppedAtFirst()) {
+			return added, err
+		}
+		seen := explained.seenIn(t)
+		f.withLock(func() {
+			f.faultsAndCausesByProperty[name] = report.AddSighting(f.faultsAndCausesByProperty[name], seen.Sighting)
+		})
+		if i == 0 { // a cell counts once, even if it affects several orders
+			if record := tr.reportEntryIfNewViolation(name, seen, t); record != nil {
+				record.Sighting = seen.Sighting
+				added = tr.addFinding(t, p, explained, record)
+				tr.announce(name, p, violation)
+			}
+		}
+		if ctx.Err() != nil {
+			return added, err
+		}
+	}
+	return added, nil
+}
+
+func (tr *Triager) hasStoppedAtFirst() bool {
+	isConfirmed, _ := tr.Findings.FirstConfirmedStatus()
+	return tr.StopAtFirst && isConfirmed
 }
 
 // violationsWorthExplaining returns the first violations, and each later one that has a new outcome, consumer or fault. An
@@ -134,11 +154,14 @@ type explainedViolation struct {
 	story *story.Story
 }
 
-// explain finds the story of a violation. It returns an error only if the context has ended.
-func explain(ctx context.Context, t Trial, property string, violation properties.Violation) (explainedViolation, error) {
-	return parallel.Compute(ctx, func() explainedViolation {
-		return explainedViolation{violation, story.ExplainViolation(t.History, property, violation)}
-	})
+// explain finds the story of a violation. It returns an error only if the context has ended, and the violation then has no story.
+func (tr *Triager) explain(ctx context.Context, t Trial, property string, violation properties.Violation) (explainedViolation, error) {
+	findStory := tr.findStory
+	if findStory == nil {
+		findStory = story.ExplainViolation
+	}
+	found, err := parallel.Compute(ctx, func() *story.Story { return findStory(t.History, property, violation) })
+	return explainedViolation{violation, found}, err
 }
 
 // sightingIn returns the fault, the cause and the outcome of a violation of the given trial.
