@@ -21,26 +21,34 @@ type trace struct {
 	publish *history.Exchange
 }
 
+const endOfTime = time.Duration(math.MaxInt64)
+
 func newTrace(v *history.View, callIndex int) *trace {
-	call, end := v.Calls[callIndex], time.Duration(math.MaxInt64)
+	call, end := v.Calls[callIndex], endOfTime
 	if callIndex+1 < len(v.Calls) {
 		end = v.Calls[callIndex+1].At
 	}
-	t := &trace{order: call.Call.Order, view: v}
-	for _, x := range v.ExchangesAsSent() {
-		if x.Arrival() != nil && x.SentAt() >= call.At && x.SentAt() < end {
-			t.exchanges = append(t.exchanges, x)
-		}
-	}
-	for _, tx := range v.Commits() {
-		if tx.CommittedBy.Request != nil && tx.At >= call.At && tx.At < end {
-			t.commits = append(t.commits, tx)
-		}
-	}
+	t := traceBetween(v, call.Call.Order, call.At, end)
 	if v.Trial.HasHandlers() && call.Call.Op == history.OpPlace {
 		t.publish = t.exchanges.First(v.FindEffectWrites().IsWrite)
 	} else {
 		t.publish = v.ExchangesAsSent().First(t.isPublishedBy)
+	}
+	return t
+}
+
+// traceBetween returns a trace without its publish.
+func traceBetween(v *history.View, order string, begin, end time.Duration) *trace {
+	t := &trace{order: order, view: v}
+	for _, x := range v.ExchangesAsSent() {
+		if x.Arrival() != nil && x.SentAt() >= begin && x.SentAt() < end {
+			t.exchanges = append(t.exchanges, x)
+		}
+	}
+	for _, tx := range v.Commits() {
+		if tx.CommittedBy.Request != nil && tx.At >= begin && tx.At < end {
+			t.commits = append(t.commits, tx)
+		}
 	}
 	return t
 }

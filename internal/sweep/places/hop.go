@@ -20,7 +20,7 @@ func (f *Finder) FindHop(b Bug) eventpath.Hop {
 	} else if orders := eventpath.NewFinder(calm).Orders(); len(orders) > 0 {
 		token = orders[len(orders)-1] // the first may commit more than the others
 	}
-	return newFailure(b, b.viewOf(b.History)).chooseHop(eventpath.NewFinder(calm).Of(token))
+	return newFailure(b, b.viewOf(b.History)).chooseHop(eventpath.NewFinder(calm).WholePathOf(token))
 }
 
 func (f failure) chooseHop(path []eventpath.Step) eventpath.Hop {

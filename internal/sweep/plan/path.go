@@ -29,12 +29,12 @@ func (s PathStep) IsHitBy(f faults.Fault) bool {
 func Path(rec Recording) (path []PathStep) {
 	run := parseRecording(rec)
 	finder := run.finder()
-	for _, step := range run.typicalPath() {
+	for _, step := range run.typicalPath(finder.WholePathOf) {
 		path = append(path, PathStep{Step: step})
 	}
 	for _, order := range finder.Orders() {
 		isTaken := make([]bool, len(path))
-		for _, step := range run.completedSteps(finder.Of(order)) {
+		for _, step := range run.completedSteps(finder.WholePathOf(order)) {
 			isLike := func(known PathStep) bool { return areAlike(known.Step, step) }
 			// Two marks of one order may look alike, and so do the steps of two consumers, of which the path has one.
 			at := -1
@@ -54,12 +54,12 @@ func Path(rec Recording) (path []PathStep) {
 }
 
 // typicalPath returns the path of the order that [parsedRun.exchangesOfOneOrder] takes, for one consumer of each program.
-func (r *parsedRun) typicalPath() (path []eventpath.Step) {
+func (r *parsedRun) typicalPath(pathOf func(order string) []eventpath.Step) (path []eventpath.Step) {
 	placed, _ := r.Scenario.Orders()
 	if len(placed) == 0 {
 		return nil
 	}
-	for _, step := range r.completedSteps(r.finder().Of(placed[indexOfTypicalOrder(len(placed))])) {
+	for _, step := range r.completedSteps(pathOf(placed[indexOfTypicalOrder(len(placed))])) {
 		isRepeat := slices.ContainsFunc(path, func(known eventpath.Step) bool { return areAlike(known, step) })
 		if !isRepeat || step.Last().Role() != faults.Consumer {
 			path = append(path, step)
@@ -104,7 +104,7 @@ func needsOwnCells(e *history.Exchange) bool {
 func (r *parsedRun) exchangesOfOneOrderAndPath() (list history.Exchanges, isOnPath map[*history.Exchange]bool) {
 	list, isOnPath = r.exchangesOfOneOrder(), map[*history.Exchange]bool{}
 	labelOf := func(e *history.Exchange) label.Label { return r.distinctLabelAt(slices.Index(r.exchanges, e)) }
-	for _, step := range r.typicalPath() {
+	for _, step := range r.typicalPath(r.finder().Of) {
 		for _, e := range step.Exchanges {
 			known := list.First(func(x *history.Exchange) bool {
 				standsForIt := !needsOwnCells(e) && x.SeriesOfHop() == e.SeriesOfHop() && labelOf(x) == labelOf(e)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
@@ -25,4 +27,19 @@ func TestGoldenPaths(t *testing.T) {
 		}
 	}
 	checkGolden(t, filepath.Join("testdata", "paths.txt"), lines.String())
+}
+
+func TestAConsumerThatIsSlowerThanTheOrdersStaysOnThePath(t *testing.T) {
+	prompt := recordedTargets[0].recordings(t)[0]
+	path := plan.Path(prompt)
+	for _, overtaken := range []eventpath.Kind{eventpath.Delivery, eventpath.Effect} {
+		at := path[slices.IndexFunc(path, func(s plan.PathStep) bool { return s.Kind == overtaken })].Exchanges[0].SentAt()
+		slow := prompt
+		slow.History = slices.Clone(prompt.History)
+		nextCall := slices.IndexFunc(slow.History, func(e history.Event) bool { return e.Call != nil && e.At > at })
+		slow.History[nextCall].At = at
+		if !slices.ContainsFunc(plan.Path(slow), func(s plan.PathStep) bool { return s.Kind == eventpath.Effect }) {
+			t.Errorf("the path has no effect if the next call comes before the %s", overtaken)
+		}
+	}
 }
