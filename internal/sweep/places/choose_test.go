@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/properties"
@@ -92,6 +94,25 @@ func TestACutPublishPointsAtTheLastWriteThatHappened(t *testing.T) {
 		f.fault, f.hit = faults.Fault{Do: faults.Cut}, v.Exchanges().First((*history.Exchange).IsPublish)
 		if steps := f.chooseSteps(path); len(ofKind(steps, want)) != 1 {
 			t.Errorf("with %q after the cut: the steps are %v, want the %s", afterFault, steps, want)
+		}
+	}
+}
+
+func TestAClaimIsCalledAMarkOnlyIfTheRelayHasNoOther(t *testing.T) {
+	const claimed = "place o1; insert orders o1; insert jobs o1; update jobs o1; "
+	bug := Bug{Property: properties.NoLostEvent, Violation: properties.Violation{Order: "o1"}, History: play(claimed + "kill").Events,
+		Scenario: scenario.Scenario{Workload: []scenario.Step{{Place: &scenario.Order{Order: "o1"}}}}}
+	trace := func(scenario.Scenario, func([]history.Event) bool) Traced {
+		return Traced{play(claimed + "publish o1"), func(*history.Exchange) []report.SourceLine { return nil }}
+	}
+	for stepwise, want := range map[string]string{"publish o1": "marked, published", "publish o1; update jobs o1": ""} {
+		finder := Finder{Trace: trace, Stepwise: play(claimed + stepwise).Events}
+		var actions []string
+		for _, place := range finder.Find(bug) {
+			actions = append(actions, place.Action)
+		}
+		if got := strings.Join(actions, ", "); got != want {
+			t.Errorf("with %q: the places are %q, want %q", stepwise, got, want)
 		}
 	}
 }

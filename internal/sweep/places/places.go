@@ -62,7 +62,11 @@ func (f *Finder) Find(b Bug) (places []report.Place) {
 		return nil
 	}
 	calm, failed := f.traceOnce(alone), newFailure(b, b.viewOf(b.History))
-	steps := failed.chooseSteps(failed.withoutAmbiguousCalls(b.pathIn(b.viewOf(calm.View.Events), token)))
+	path := failed.withoutAmbiguousCalls(b.pathIn(b.viewOf(calm.View.Events), token))
+	steps := failed.chooseSteps(path)
+	if takesClaimForMark := hasMark(steps) && !hasMark(path); takesClaimForMark && marksEveryEvent(b.viewOf(f.Stepwise)) {
+		return nil // the traced trial has missed the mark, and these lines would blame a correct claim
+	}
 	for _, step := range steps {
 		x, lines := step.Last(), calm.Lines(step.Last())
 		if reaction := failed.reaction(step); reaction != nil {
@@ -72,6 +76,15 @@ func (f *Finder) Find(b Bug) (places []report.Place) {
 	}
 	failed.addFault(steps, places)
 	return places
+}
+
+func hasMark(steps []eventpath.Step) bool { return len(ofKind(steps, eventpath.Mark)) > 0 }
+
+// marksEveryEvent reports whether a mark follows each publish of a fault-free trial.
+func marksEveryEvent(v *history.View) bool {
+	finder := eventpath.NewFinder(v)
+	orders := finder.Orders()
+	return len(orders) > 0 && !slices.ContainsFunc(orders, func(order string) bool { return !hasMark(finder.Of(order)) })
 }
 
 func (f *Finder) linesOfReaction(failed failure, step eventpath.Step, reaction *history.Exchange) []report.SourceLine {
