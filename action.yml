@@ -179,8 +179,12 @@ runs:
         if [ -e .outboxtest/result.json ]; then
           rm -f .outboxtest/found/*.yaml
           # Only a violation of a claimed property can fail the next job, so the scenarios of warnings are not kept.
-          awk -F '"' '$2 == "claimed" { claimed = /true/ } claimed && $2 == "scenario" && $4 != "" { print $4 }' .outboxtest/result.json |
-            while IFS= read -r scenario; do cp "$scenario" .outboxtest/found; done
+          # A job's container may lack jq. It then keeps those too, which costs only their replays.
+          if jq --version >/dev/null 2>&1; then
+            jq -r '.properties[]? | select(.claimed) | .violations[]?.scenario // empty | select(. != "")' .outboxtest/result.json
+          elif [ -d .outboxtest/failures ]; then
+            find .outboxtest/failures -maxdepth 1 -name '*.yaml'
+          fi | while IFS= read -r scenario; do cp "$scenario" .outboxtest/found; done
         fi
 
     - if: ${{ !cancelled() && inputs.merge == '' }}

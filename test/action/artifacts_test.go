@@ -2,6 +2,7 @@ package action
 
 import (
 	"encoding/json"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -86,10 +87,26 @@ func TestJobsWithTheSameManifestKeepTheirArtifacts(t *testing.T) {
 func TestAWarningDoesNotFailTheNextRun(t *testing.T) {
 	s := newServiceWithStandIn(t)
 	j := s.playJob(t, noMatrix, nil, nil)
-	if kept := glob(t, s.caches, "outboxtest-found,*/*"); j.failed || len(kept) != 1 || filepath.Base(kept[0]) != "a loss.yaml" {
+	want := 1
+	if _, err := exec.LookPath("jq"); err != nil {
+		want++ // the warning is kept too
+	}
+	if kept := glob(t, s.caches, "outboxtest-found,*/*"); j.failed || len(kept) != want || filepath.Base(kept[0]) != "a loss.yaml" {
 		t.Errorf("failed %t, and kept %q", j.failed, kept)
 	}
 	if next := s.play(t, nil, nil); next.failed || !slices.Contains(next.ran, sweep) {
 		t.Errorf("a failure that has become a warning ends the job after the steps %q", next.ran)
+	}
+}
+
+func TestAJobWithoutJqKeepsEveryScenario(t *testing.T) {
+	standIn(t, "jq", "exit 127")
+	s := newServiceWithStandIn(t)
+	j := s.playJob(t, noMatrix, nil, nil)
+	if kept := glob(t, s.caches, "outboxtest-found,*/*"); j.failed || len(kept) != 2 {
+		t.Errorf("failed %t, and kept %q", j.failed, kept)
+	}
+	if next := s.play(t, nil, nil); next.failed || !slices.Contains(next.ran, sweep) {
+		t.Errorf("the warning that was kept ends the job after the steps %q", next.ran)
 	}
 }
