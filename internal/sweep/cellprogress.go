@@ -7,8 +7,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
-// cellProgress counts the cells of a sweep in the same three groups as the report, and shows one group after another. What it
-// shows never steps back. It is safe for concurrent use.
+// cellProgress counts the cells of a sweep in the same three groups as the report, and shows one group after another. The number of
+// finished cells never steps back, and the total follows the plan. It is safe for concurrent use.
 type cellProgress struct {
 	meter *progressMeter
 	queue *queue
