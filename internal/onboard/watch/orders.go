@@ -81,7 +81,7 @@ func (w *watcher) try(ctx context.Context, r *manifest.Request, n int) (seen inf
 	}
 	for range n {
 		order, a := w.placeOrder(ctx)
-		if w.MayChangeRequest && (len(w.callTimes) == 1 || w.isTypedRefused) {
+		if isFirstCall := len(w.callTimes) == 1; w.MayChangeRequest && (isFirstCall || w.isTypedRefused) {
 			a = acceptRedirect(r, a)
 		}
 		if a.Outcome != properties.OK {
