@@ -252,6 +252,8 @@ func (t *tally) outcomeOf(e *event) Outcome {
 			if o.Instead = s.decline.line; s.decline.followsFault || t.accounts[uncounted(effect)].hasOnlyDeclines() {
 				o.Doubtful = append(o.Doubtful, effect)
 			}
+		case s.decline.commit > 0 && t.accounts[uncounted(effect)].hasUnprovokedDecline():
+			o.Doubtful, o.Instead = append(o.Doubtful, effect), s.decline.line
 		case s.isDoubtful:
 			o.Doubtful = append(o.Doubtful, effect)
 		default:

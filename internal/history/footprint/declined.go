@@ -10,14 +10,27 @@ import (
 )
 
 // A payment may be declined. A consumer that writes such a status and then reports it has applied the event. One that writes it and
-// tells nobody may have given up, and so may one that a fault has hit.
+// tells nobody may have given up, and so may one that a fault has hit. Only both together are a violation.
 
 // decline is such a status of one event.
 type decline struct {
 	// commit is 0 if the event has none.
-	commit       int
-	line         string
-	followsFault bool
+	commit int
+	line   string
+	// followsFault is about a fault during the event. An earlier one sets only wasEverHit, and may have left a broken connection.
+	followsFault, wasEverHit bool
+}
+
+func (d decline) isUnprovoked() bool { return d.commit > 0 && !d.wasEverHit }
+
+// hasUnprovokedDecline reports whether the consumer has shown that it declines without a fault. Its other declines then prove nothing.
+func (a *account) hasUnprovokedDecline() bool {
+	for _, s := range a.shareByEvent {
+		if s.decline.isUnprovoked() && s.got == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // hasOnlyDeclines is false for fewer events than a fault-free run has, because chance may decline those.
@@ -40,9 +53,10 @@ func (t *tally) noteDeclined(a *account, tx transaction, w write) {
 	written := a.effect
 	written.Value = c.Value
 	causes, _ := tx.causesOf(w, func(e *event) bool { return a.shareByEvent[e] != nil })
+	wasEverHit := slices.ContainsFunc(t.faults, func(f Span) bool { return f.From <= tx.at })
 	for _, e := range causes {
 		followsFault := slices.ContainsFunc(t.faults, func(f Span) bool { return f.From <= tx.at && e.firstDeliveryAt <= f.To })
-		a.shareByEvent[e].decline = decline{t.commitCount, written.String(), followsFault}
+		a.shareByEvent[e].decline = decline{t.commitCount, written.String(), followsFault, wasEverHit}
 	}
 }
 

@@ -284,15 +284,24 @@ func TestTheLogContradictsAQuery(t *testing.T) {
 func TestADeclineThatIsReportedIsAnOutcome(t *testing.T) {
 	for steps, want := range map[string]string{
 		"update orders ref=o1 status=failed; POST /paid ref=o1":                    "1",
-		"POST /paid ref=o1; update orders ref=o1 status=failed":                    "0",
-		"POST /paid ref=o1; update orders ref=o1 status=failed; POST /paid ref=o1": "0",
+		"POST /paid ref=o1; update orders ref=o1 status=failed":                    "?",
+		"POST /paid ref=o1; update orders ref=o1 status=failed; POST /paid ref=o1": "?",
 		"update orders ref=o1 status=busy; POST /paid ref=o1":                      "0",
 		"fault; update orders ref=o1 status=failed; POST /paid ref=o1":             "?",
 		"fault; get 1; update orders ref=o1 status=failed; POST /paid ref=o1":      "?",
 		"update orders ref=o1 status=failed; fault; POST /paid ref=o1":             "1",
-		"update orders ref=o1 status=failed":                                       "0",
+		"fault; update orders ref=o1 status=failed":                                "0",
 	} {
 		if got := describe(Count(recordOf(forOrders(1, "get 1; "+steps)...), footprintOf("set orders.status = paid", "call hook /paid"))); got != want {
+			t.Errorf("%s: got %s, want %s", steps, got, want)
+		}
+	}
+}
+
+func TestASilentDeclineFailsOnlyAfterAFault(t *testing.T) {
+	const paid, declined, second = "get 1; update orders ref=o1 status=paid; ", "get 1; update orders ref=o1 status=declined; ", "get 2; update orders ref=o2 status=declined"
+	for steps, want := range map[string]string{paid + second: "1?", paid + "fault; " + second: "10", declined + "fault; " + second: "??", declined + "get 2": "?0"} {
+		if got := describe(Count(recordOf(forOrders(1, steps)...), footprintOf("set orders.status = paid"))); got != want {
 			t.Errorf("%s: got %s, want %s", steps, got, want)
 		}
 	}

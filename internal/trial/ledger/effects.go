@@ -208,7 +208,7 @@ func (r *Reader) reportDoubt(c *ConsumerFootprint, o footprint.Outcome) {
 	switch {
 	case len(o.Doubtful) == 0 || !r.isFinalReading():
 	case o.Instead != "":
-		r.Recorder.AddProblem(fmt.Sprintf("%s has committed %q, after a fault or for every event, so it may have given up: if that status is a right outcome, take the value out of %q", c.Program, o.Instead, o.Doubtful[0]))
+		r.Recorder.AddProblem(fmt.Sprintf("%s has committed %q, and nothing shows whether it has declined or given up: if that status is a right outcome, take the value out of %q", c.Program, o.Instead, o.Doubtful[0]))
 	case o.Doubtful[0].Verb == manifest.CallOut:
 		r.Recorder.AddProblem(fmt.Sprintf("%s made %q less often than it got events, and the calls do not say which events they serve: send the event's id with each", c.Program, o.Doubtful[0]))
 	default:
