@@ -14,6 +14,10 @@ func (t *trial) ageServices(ctx context.Context, a target.Aging) []target.AgedSe
 	return t.instances.AgeServices(ctx, t.launcher.Stack.AllDestinations(), a)
 }
 
+func (t *trial) watchRenewals(ctx context.Context, r *target.Renewals, now time.Duration) {
+	t.instances.WatchRenewals(ctx, t.launcher.Stack.AllDestinations(), r, now)
+}
+
 // passTime carries out an elapse. It returns the columns in the tables of the publisher and the consumers for which the
 // time has not passed, because they hold it in a form that cannot be moved.
 func (t *trial) passTime(ctx context.Context, by, patience time.Duration) (unmoved []string, err error) {

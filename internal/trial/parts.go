@@ -145,7 +145,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		Stack: l.Stack, DB: t.db, Stream: t.stream,
 	})
 	t.drain = drain.New(drain.Config{
-		Limits: t.limits, PublisherRole: l.PublisherRole(), Probe: t.prober.Probe, OnWait: t.options.OnWait, OnWork: t.options.OnWork,
+		Limits: t.limits, PublisherRole: l.PublisherRole(), Probe: t.prober.Probe, WatchKeys: t.prober.WatchKeys, OnWait: t.options.OnWait, OnWork: t.options.OnWork,
 		ShouldSkipWaitBetweenSteps: progress.ShouldSkipNextWait, Board: t.proxyBoard, Stream: t.stream, Instances: g, Health: t.health, Recorder: t.recorder,
 		Ledgers: t.ledgers, Connections: t.connections, Skipper: t.skipper, Log: l.Log,
 	})
@@ -173,7 +173,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	})
 	p := t.prober
 	p.PlaceOrder, p.DB, p.Commits, p.Nemesis, p.Recorder = t.workload.PlaceExtraOrder, t.db, t.commitLog, t.nemesis, t.recorder
-	p.AgeServices, p.Skipper, p.Ledgers = t.ageServices, t.skipper, t.ledgers
+	p.AgeServices, p.WatchRenewals, p.Skipper, p.Ledgers = t.ageServices, t.watchRenewals, t.skipper, t.ledgers
 	t.createAlarmWatcher()
 	if t.options.IsRecheck && j.startedTrialCount%2 == 1 {
 		t.workload.StepDelay = recheckStepDelay

@@ -34,6 +34,8 @@ type prober struct {
 	PlaceOrder func(context.Context, scenario.Order)
 	// AgeServices is [target.Group.AgeServices] for the trial's destinations.
 	AgeServices func(context.Context, target.Aging) []target.AgedService
+	// WatchRenewals is [target.Group.WatchRenewals] for them.
+	WatchRenewals func(context.Context, *target.Renewals, time.Duration)
 
 	DB       database.Database
 	Commits  *ledger.CommitLog
@@ -45,6 +47,9 @@ type prober struct {
 	// tables are what the database's log showed at the first move of the series. Reading the log of a relay that spins takes long.
 	series moveSeries
 	tables eventpath.HopTables
+
+	renewals      target.Renewals
+	keysWatchedAt time.Duration
 }
 
 // moveSeries identifies the time probes between which nothing has changed.
@@ -79,6 +84,7 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	p.series = moveSeries{}
 	p.Nemesis.Health.TolerateTargetErrors()
 	if probe.Kind == history.ProbeRestart {
+		p.renewals = target.Renewals{} // their holder may be dead
 		p.record(probe)
 		if probe.WithConsumer {
 			if err := p.Nemesis.Restart(faults.Consumer); err != nil {
@@ -100,7 +106,7 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 // moveTimeOutsideDatabase ages the leases in each Redis, unless the clock does that, and notes them in the probe. Nothing shows
 // which side a key belongs to. So changed keys count as a moved column, and a violation that follows needs a trial in real time.
 func (p *prober) moveTimeOutsideDatabase(ctx context.Context, probe *history.Probe) {
-	aging := target.Aging{LongestLease: outlook.LongestLease, OnlyLeases: true, Spared: outlook.SparedKeyTime(*probe)}
+	aging := target.Aging{LongestLease: outlook.LongestLease, OnlyLeases: true, Spared: outlook.SparedKeyTime(*probe), Renewals: p.renewals}
 	if !probe.OnClock {
 		aging.By = probe.Moved
 	}
@@ -111,6 +117,21 @@ func (p *prober) moveTimeOutsideDatabase(ctx context.Context, probe *history.Pro
 			probe.Columns = append(probe.Columns, keys)
 		}
 	}
+}
+
+// WatchKeys looks for renewed locks while something is missing. A clock that skips needs none of that, because their holders follow it.
+func (p *prober) WatchKeys(ctx context.Context) error {
+	const interval, longestPauseOfSkips = 500 * time.Millisecond, 5 * time.Second
+	now, changedAt := p.Recorder.Elapsed(), p.lastChangeAt()
+	isSkipping := p.Recorder.HasSkippedWithin(longestPauseOfSkips)
+	if !p.renewals.HasPutOffAging() && (isSkipping || changedAt > p.keysWatchedAt) {
+		p.renewals, p.keysWatchedAt = target.Renewals{}, now // the renewals before a fault say nothing about the time after it
+	}
+	if now >= p.keysWatchedAt+interval {
+		p.keysWatchedAt = now
+		p.WatchRenewals(ctx, &p.renewals, now)
+	}
+	return ctx.Err()
 }
 
 func (p *prober) record(probe history.Probe) {

@@ -139,6 +139,11 @@ func (d *Drain) readLedgers(ctx context.Context, thorough bool) error {
 func (d *Drain) pause(ctx context.Context, purpose outlook.Purpose, o outlook.Outlook, changed <-chan struct{}) error {
 	// Each reading of a growing log adds to the history.
 	const readIntervalDuringDuplicates = 250 * time.Millisecond
+	if o.IsAnythingMissing {
+		if _, err := d.Health.Uptime.TryUse(ctx, d.WatchKeys); err != nil {
+			return err
+		}
+	}
 	if hasSkipped, err := d.Skipper.SkipIfIdle(ctx); hasSkipped || err != nil {
 		return err
 	}

@@ -41,6 +41,8 @@ type Aging struct {
 	OnlyLeases bool
 	// Spared is the time to live up to which a key stays as it is.
 	Spared time.Duration
+	// Renewals has the keys whose aging is put off.
+	Renewals Renewals
 }
 
 // AgedService holds the timers that a service had before an [Aging].
@@ -52,17 +54,25 @@ type AgedService struct {
 // AgeServices ages each side service, and each destination that may hold the target's locks. Only a Redis is asked, because
 // another server could misread the request. One that the harness has not started is only read.
 func (g *Group) AgeServices(ctx context.Context, destinations []broker.Broker, a Aging) (list []AgedService) {
+	for _, server := range g.possibleLockServers(ctx, destinations) {
+		list = append(list, server.age(ctx, a))
+	}
+	return list
+}
+
+// possibleLockServers gives no address for a service that is no Redis.
+func (g *Group) possibleLockServers(ctx context.Context, destinations []broker.Broker) (list []redisServer) {
 	const databasesOfTarget = 16 // the harness uses the further databases of a destination
 	for _, s := range g.services.services() {
-		aged := AgedService{ServiceTimers: history.ServiceTimers{Service: s.name}}
+		server := redisServer{name: s.name}
 		if s.isRedis() {
-			aged = redisServer{name: s.name, addr: s.addr, databaseCount: math.MaxInt32, isOurs: s.isRedisItself(ctx)}.age(ctx, a)
+			server = redisServer{name: s.name, addr: s.addr, databaseCount: math.MaxInt32, isOurs: s.isRedisItself(ctx)}
 		}
-		list = append(list, aged)
+		list = append(list, server)
 	}
 	for _, b := range destinations {
 		if d := b.Descriptor(); d.MayBeCache {
-			list = append(list, redisServer{name: d.DisplayName, addr: b.Addr(), databaseCount: databasesOfTarget, isOurs: b.IsManaged()}.age(ctx, a))
+			list = append(list, redisServer{name: d.DisplayName, addr: b.Addr(), databaseCount: databasesOfTarget, isOurs: b.IsManaged()})
 		}
 	}
 	return list
@@ -97,19 +107,25 @@ type redisServer struct {
 
 // age reads nothing from a server that refuses the script, as when it wants a password.
 func (r redisServer) age(ctx context.Context, a Aging) (aged AgedService) {
-	if aged.Service = r.name; !r.isOurs {
+	if aged.Service = r.name; r.addr == "" {
+		return aged
+	}
+	if !r.isOurs {
 		a.By = 0
 	}
-	reply, err := redis.Values(callRedis(ctx, r.addr, "EVAL", expiriesScript, 0,
-		a.LongestLease.Milliseconds(), history.ExpiryPrecision.Seconds(), a.By.Milliseconds(), a.OnlyLeases, r.databaseCount, a.Spared.Milliseconds()))
+	keys := a.Renewals.keysByAddr[r.addr]
+	args := redis.Args{expiriesScript, 0, a.LongestLease.Milliseconds(), history.ExpiryPrecision.Seconds(), a.By.Milliseconds(), a.OnlyLeases, r.databaseCount, a.Spared.Milliseconds()}
+	reply, err := redis.Values(callRedis(ctx, r.addr, "EVAL", args.AddFlat(keys.renewed())...))
 	if err != nil {
 		return aged
 	}
 	var expiries []int
 	var isComplete bool
-	if _, err := redis.Scan(reply, &expiries, &aged.HasChanged, &isComplete); err != nil {
+	var putOff []string
+	if _, err := redis.Scan(reply, &expiries, &aged.HasChanged, &isComplete, &putOff); err != nil {
 		return aged
 	}
+	keys.putOffAging(putOff, a.By)
 	slices.Sort(expiries)
 	for _, seconds := range expiries {
 		aged.Expiries = append(aged.Expiries, time.Duration(seconds)*time.Second)

@@ -57,6 +57,26 @@ func TestAKeyThatMayBeAHeartbeatIsSpared(t *testing.T) {
 	wantHoursToLive(t, addr, map[string]int{"heartbeat": 1, "lock": 0})
 }
 
+func TestARenewedLockGrowsOlderOnlyWhenItIsAbandoned(t *testing.T) {
+	g, addr := groupWithRedis(t)
+	probe := Aging{By: 2 * time.Hour, LongestLease: 5 * time.Hour, OnlyLeases: true}
+	for i, commands := range [][]string{
+		{"SET renewed 1 EX 3000", "SET retried 1 EX 3000", "SET left 1 EX 3000", "SET login 1 EX 86000"},
+		{"EXPIRE renewed 3100", "EXPIRE retried 3100", "EXPIRE login 86100"},
+		{"EXPIRE renewed 3200", "EXPIRE login 86200"},
+	} {
+		for _, command := range commands {
+			askRedis(t, addr, command)
+		}
+		g.WatchRenewals(t.Context(), nil, &probe.Renewals, time.Duration(i)*time.Second)
+	}
+	g.AgeServices(t.Context(), nil, probe)
+	g.WatchRenewals(t.Context(), nil, &probe.Renewals, longestRenewalPause)
+	wantHoursToLive(t, addr, map[string]int{"renewed": 1, "retried": 0, "left": 0})
+	g.WatchRenewals(t.Context(), nil, &probe.Renewals, 2*longestRenewalPause)
+	wantHoursToLive(t, addr, map[string]int{"renewed": 0, "login": 24})
+}
+
 func TestPendingEntriesGrowOlderAndKeepTheirOwner(t *testing.T) {
 	g, addr := groupWithRedis(t)
 	for _, command := range []string{"XADD s 1 a b", "XADD s 2 a b", "XGROUP CREATE s g 0", "XREADGROUP GROUP g dead STREAMS s >", "XDEL s 2"} {
