@@ -75,6 +75,22 @@ func TestProblems(t *testing.T) {
 	}
 }
 
+func TestAWayToAnotherServerIsRefusedUnlessItIsBlocked(t *testing.T) {
+	for file, wantRefused := range map[string][2]bool{
+		"CREATE SERVER a FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host 'a')": {true, false},
+		"CREATE EXTENSION IF NOT EXISTS dblink WITH SCHEMA public":             {true, false},
+		`create server "a" foreign data wrapper "mysql_fdw"`:                   {true, true},
+		"CREATE SERVER a FOREIGN DATA WRAPPER file_fdw":                        {false, false},
+		"CREATE EXTENSION postgres_fdw":                                        {false, false},
+	} {
+		for i, server := range []Server{{}, {BlocksLibpq: true}} {
+			if _, problem := Read(file, server); (problem != nil) != wantRefused[i] {
+				t.Errorf("%q on %+v: the problem is %+v", file, server, problem)
+			}
+		}
+	}
+}
+
 // Each character of a statement is a space, or the character that the file has at that position.
 func FuzzRead(f *testing.F) {
 	for _, c := range cases {

@@ -107,6 +107,13 @@ func serverEnvironment() []string {
 	return []string{"PATH=" + os.Getenv("PATH"), "LC_ALL=C", "TZ=UTC"}
 }
 
+// noOutboundEnvironment keeps postgres_fdw, dblink and subscriptions from the owner's real servers. libpq rejects these defaults before it
+// connects, and quotes them in its error. Hardly anybody overrides both, but pg_basebackup does so for a standby.
+func noOutboundEnvironment() []string {
+	const why = "outboxtest lets this database connect to no other server"
+	return []string{"PGSSLMINPROTOCOLVERSION=" + why, "PGGSSENCMODE=" + why}
+}
+
 // start starts the server for the first time.
 func (c *cluster) start(ctx context.Context) error {
 	c.ShutdownSignal = fastShutdownSignal
@@ -120,7 +127,7 @@ func (c *cluster) start(ctx context.Context) error {
 func (c *cluster) Restart(ctx context.Context) error {
 	argv := append([]string{filepath.Join(c.binaries.dir, "postgres"), "-D", c.dataDir, "-p", strconv.Itoa(c.port)}, settingFlags(serverSettings(), c.Settings)...)
 	return c.Start(ctx, proc.Spec{
-		Name: "postgres", Argv: argv, Dir: c.dataDir, Env: append(serverEnvironment(), c.Clock.ServerEnv()...), LogPath: filepath.Join(c.Dir, logFileName), MaxLogBytes: c.MaxLogBytes,
+		Name: "postgres", Argv: argv, Dir: c.dataDir, Env: slices.Concat(serverEnvironment(), noOutboundEnvironment(), c.Clock.ServerEnv()), LogPath: filepath.Join(c.Dir, logFileName), MaxLogBytes: c.MaxLogBytes,
 		User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
 		// Each backend process starts its own Unix session and clears its environment. So the harness can find the
 		// backends only as children of the server process.

@@ -91,6 +91,7 @@ func TestServer(t *testing.T) {
 	t.Run("each commit is read once", func(t *testing.T) { testEachCommitIsReadOnce(t, p) })
 	t.Run("failover", func(t *testing.T) { testFailover(t, p) })
 	t.Run("lagging failover", func(t *testing.T) { testLaggingFailover(t, p) })
+	t.Run("no other server", func(t *testing.T) { testNoOtherServerIsReached(t, p) })
 	t.Run("sequences", func(t *testing.T) { testSequences(t, p) })
 	t.Run("tables", func(t *testing.T) { testTables(t, p) })
 	t.Run("template anew", func(t *testing.T) { testTemplateAnew(t, p) })

@@ -61,7 +61,8 @@ func (s *writeSession) Run(ctx context.Context, sql string) (map[string]string, 
 }
 
 func (s *writeSession) ApplySchemaFiles(ctx context.Context, files []io.Reader) error {
-	sender := &schemaSession{conn: s.conn.PgConn(), isServerManaged: s.server.IsManaged()}
+	_, isLocal := s.server.Managed.(*cluster)
+	sender := &schemaSession{conn: s.conn.PgConn(), isServerManaged: s.server.IsManaged(), blocksLibpq: isLocal}
 	lastCleanStart := 0 // the last file that began outside a transaction
 	for i, file := range files {
 		if !sender.isInTransaction() {
@@ -95,7 +96,7 @@ func applySchemaFile(ctx context.Context, conn *pgx.Conn, sender *schemaSession,
 	if err != nil {
 		return err
 	}
-	for statement, problem := range sqlfile.Stream(file, sqlfile.Server{Roles: roles, IsManaged: sender.isServerManaged}) {
+	for statement, problem := range sqlfile.Stream(file, sqlfile.Server{Roles: roles, IsManaged: sender.isServerManaged, BlocksLibpq: sender.blocksLibpq}) {
 		if problem != nil {
 			return &database.SchemaError{File: i, Problem: *problem}
 		}
