@@ -84,6 +84,9 @@ type Findings struct {
 	hasSkippedForEffect bool
 	// publisherPolls are the fingerprints of the statements by which it has looked for work in a table to which the app adds rows.
 	publisherPolls []uint32
+	// idleStatementsOfApp are those by which the app has found nothing in such a table, also at its start or during a request.
+	idleStatementsOfApp []uint32
+	hasAppReceived      bool
 	// sharesSubscription is the result of [watcher.hasSharedSubscription].
 	sharesSubscription bool
 	// hasRelayFinished means that the relay has exited with status 0.

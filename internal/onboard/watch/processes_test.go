@@ -25,6 +25,12 @@ func startFake(_ context.Context, o Options) (*Findings, error) {
 			f.publisherPolls = append(f.publisherPolls, fingerprint)
 		}
 	}
+	if beside := fmt.Sprint(o.Target.App.Beside); strings.Contains(beside, "sweep") {
+		f.idleStatementsOfApp, f.hasAppReceived = []uint32{2}, strings.Contains(beside, "receive")
+		if strings.Contains(beside, "send") {
+			f.idleStatementsOfApp = []uint32{1, 2}
+		}
+	}
 	if strings.Contains(others, "purge") {
 		f.Committed.Value = "another query"
 	}
@@ -91,6 +97,25 @@ func TestTheTrafficSaysWhatEachProcessIs(t *testing.T) {
 		}
 		if m.Broker.Kind != "" || len(m.Destinations) > 0 {
 			t.Errorf("%q: a process that was left out has changed the manifest:\n%s", c.procfile, in.Draft.Render(""))
+		}
+	}
+}
+
+func TestTheSweeperOfAScheduledRelayRunsBesideTheApp(t *testing.T) {
+	for command, want := range map[string]int{"./idle sweep": 1, "./idle": 0, "./idle sweep receive": 0, "./idle sweep send": 0} {
+		in := initIn(t, map[string]string{"Procfile": "web: ./take\nrelay: ./send\na: " + command})
+		in.Tell = func(string, string) {}
+		if err := errors.Join(in.Set(Relay, "every 5m ./send"), in.Set(Request, "curl localhost:8080/orders -d a=b")); err != nil {
+			t.Fatal(err)
+		}
+		in.Propose()
+		in.Prepare(true)
+		if _, err := in.watchWith(t.Context(), startFake); err != nil {
+			t.Fatal(err)
+		}
+		in.Finish()
+		if m := in.Draft.Manifest; len(m.App.Beside) != want || len(m.NotStarted) != 1-want {
+			t.Errorf("%s: %v run beside the app, and %v are not started", command, m.App.Beside, m.NotStarted)
 		}
 	}
 }

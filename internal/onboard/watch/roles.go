@@ -24,6 +24,7 @@ func (w *watcher) noteRoles(seen infer.Seen) {
 	for _, c := range seen.Changes {
 		if c.Adds() && c.Program == manifest.RoleApp {
 			f.publisherPolls = append(f.publisherPolls, w.traffic.pollsOf(w.live.Publisher, infer.BareName(c.Definition.Name))...)
+			f.idleStatementsOfApp = append(f.idleStatementsOfApp, w.traffic.idleStatementsOfAppOn(infer.BareName(c.Definition.Name))...)
 			f.hasConsumerPolled = f.hasConsumerPolled || w.traffic.hasPolled(faults.Consumer, infer.BareName(c.Definition.Name))
 		}
 	}
@@ -32,6 +33,7 @@ func (w *watcher) noteRoles(seen infer.Seen) {
 		return x.Role() == faults.Relay && x.Kind.MayDeliver()
 	})
 	f.hasRelayPublished, f.hasRelayReceived = len(seen.RelayMessages) > 0, hasReceived
+	w.traffic.withLock(func() { f.hasAppReceived = len(w.traffic.deliveriesByProgram[manifest.RoleApp]) > 0 })
 	f.isRelayOnlySubscriber = hasReceived && !f.hasRelayPublished && !isPolledOutbox(faults.Relay)
 }
 

@@ -26,7 +26,7 @@ func (in *Init) findSweepers(ctx context.Context, start starter, found *Findings
 			break
 		}
 		in.Tell(LabelRetry, fmt.Sprintf("%s (%s) may repair what a crash leaves behind: %s", d.Name, d.Source, d.Text))
-		if f, err := next.startUntilSettled(ctx, start, maxStartsForProcess); err == nil && showsSweeper(f, found) {
+		if f, err := next.startUntilSettled(ctx, start, maxStartsForProcess); err == nil && in.showsSweeper(f, found) {
 			in.adopt(next)
 			found = f
 		}
@@ -34,13 +34,14 @@ func (in *Init) findSweepers(ctx context.Context, start starter, found *Findings
 	return found, ctx.Err()
 }
 
-// useAsSweeper makes the process the relay if nothing else polls, and otherwise puts it beside the publisher. It reports whether it could.
+// useAsSweeper makes the process the relay if nothing else polls, and otherwise puts it beside a role. It reports whether it could.
 func (in *Init) useAsSweeper(d hints.Deployed, found *Findings) bool {
+	app := in.Draft.Manifest.App
 	switch relay := in.Draft.Manifest.Relay; {
 	case relay.InApp && !in.isGiven[Relay.Key()] && len(found.publisherPolls) == 0:
 		in.useProposal(Relay, d.Proposal)
 		in.Draft.Note(Relay.Key(), "The app publishes by itself. This process of %s looked for work in a table of its orders.", d.Source)
-	case relay.Every > 0, relay.Debezium.IsSet():
+	case !in.doesPublisherHostSweepers() && (len(app.Start) == 0 || app.InContainer()):
 		return false
 	default:
 		in.sweepers = append(slices.Clone(in.sweepers), d.Proposal)
@@ -48,11 +49,17 @@ func (in *Init) useAsSweeper(d hints.Deployed, found *Findings) bool {
 	return true
 }
 
+// doesPublisherHostSweepers is false for a relay that has no lasting process of the service. They then run beside the app.
+func (in *Init) doesPublisherHostSweepers() bool {
+	relay := in.Draft.Manifest.Relay
+	return relay.Every == 0 && !relay.Debezium.IsSet()
+}
+
 // applySweepers writes them into the manifest.
 func (in *Init) applySweepers() {
 	m := &in.Draft.Manifest
 	key, host := manifest.RoleRelay, &m.Relay.Process
-	if m.Relay.InApp {
+	if m.Relay.InApp || !in.doesPublisherHostSweepers() {
 		key, host = manifest.RoleApp, &m.App.Process
 	}
 	host.Beside = nil
@@ -68,12 +75,20 @@ func (in *Init) applySweepers() {
 	}
 }
 
-func showsSweeper(with, without *Findings) bool {
+func (in *Init) showsSweeper(with, without *Findings) bool {
 	for key, effects := range without.EffectsByProgram {
 		if effects.AreKnown() && !with.EffectsByProgram[key].AreKnown() {
 			return false
 		}
 	}
-	hasNewPoll := slices.ContainsFunc(with.publisherPolls, func(poll uint32) bool { return !slices.Contains(without.publisherPolls, poll) })
-	return hasNewPoll && with.hasRelayReceived == without.hasRelayReceived && whyShowsLess(with, without) == ""
+	polls, oldPolls, takesMessages := with.publisherPolls, without.publisherPolls, with.hasRelayReceived != without.hasRelayReceived
+	if !in.doesPublisherHostSweepers() {
+		polls, oldPolls, takesMessages = with.idleStatementsOfApp, without.idleStatementsOfApp, with.hasAppReceived != without.hasAppReceived
+	}
+	newPolls := slices.DeleteFunc(slices.Clone(polls), func(poll uint32) bool { return slices.Contains(oldPolls, poll) })
+	// A process that makes the relay's own poll is its scheduler.
+	if slices.ContainsFunc(newPolls, func(poll uint32) bool { return slices.Contains(without.publisherPolls, poll) }) {
+		return false
+	}
+	return len(newPolls) > 0 && !takesMessages && whyShowsLess(with, without) == ""
 }

@@ -43,6 +43,8 @@ type traffic struct {
 	deliveriesByProgram map[string][]infer.Delivery
 	// uses holds the fingerprints of the statements by which each role has polled a table.
 	uses map[tableUse][]uint32
+	// idleStatementsOfApp holds fingerprints by table. It forgets none, because a sweeper beside the app may look only at its start.
+	idleStatementsOfApp map[string][]uint32
 	// readCounts says how often each role has used a table since the last order, other than to add rows.
 	readCounts map[tableUse]int
 	// arePollsKnown is true once operations are tried. A read that finds nothing may then be one of a deleted order.
@@ -116,6 +118,12 @@ func (t *traffic) noteTableManagement(o wire.Observation) {
 
 func (t *traffic) noteUse(use tableUse, fingerprint uint32, isIdle bool) {
 	t.readCounts[use]++
+	if known := t.idleStatementsOfApp[use.table]; isIdle && use.role == faults.App && !slices.Contains(known, fingerprint) {
+		if t.idleStatementsOfApp == nil {
+			t.idleStatementsOfApp = map[string][]uint32{}
+		}
+		t.idleStatementsOfApp[use.table] = append(known, fingerprint)
+	}
 	if isIdle && t.mayPoll(use.role) && !slices.Contains(t.uses[use], fingerprint) {
 		t.uses[use] = append(t.uses[use], fingerprint)
 	}
@@ -172,6 +180,11 @@ func (t *traffic) hasPolled(role faults.Role, table string) bool {
 
 func (t *traffic) pollsOf(role faults.Role, table string) (fingerprints []uint32) {
 	t.withLock(func() { fingerprints = slices.Clone(t.uses[tableUse{role, strings.ToLower(table)}]) })
+	return fingerprints
+}
+
+func (t *traffic) idleStatementsOfAppOn(table string) (fingerprints []uint32) {
+	t.withLock(func() { fingerprints = slices.Clone(t.idleStatementsOfApp[strings.ToLower(table)]) })
 	return fingerprints
 }
 
