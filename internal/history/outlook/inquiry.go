@@ -195,7 +195,20 @@ func (p probeRules) afterTimeProbe() history.Probe {
 	if at := p.lastAcknowledgedAt(); at > 0 {
 		p.addFor(Deadlines, p.role, at+p.budget(1))
 	}
+	if p.maySubscribeLate() && !p.lastProbe().OnClock {
+		p.addFor(UnseenTimer, p.role, p.beganAt+slowTimerTime)
+	}
 	return history.Probe{Kind: history.ProbeOrder, Role: p.role}
+}
+
+// maySubscribeLate is true in the trial that has yet to show how many subscriptions there are. An empty backlog may then lack one,
+// unless the broker knows them by the manifest's names.
+func (p probeRules) maySubscribeLate() bool {
+	if p.kind.TakesRow() || p.baseline != nil || p.Limits.HasFaults {
+		return false
+	}
+	isUnnamed := func(b history.Backlog) bool { return !slices.Contains(p.ledgers.consumers, b.Consumer) }
+	return p.Limits.awaitsUnstatedTimers() && slices.ContainsFunc(p.ledgers.broker.Broker, isUnnamed)
 }
 
 // afterExperiment waits for the result of the last probe, once the extra order has been placed. It returns the next

@@ -172,6 +172,21 @@ func TestAConsumersTimerIsWaitedFor(t *testing.T) {
 	}
 }
 
+func TestTheFaultFreeTrialWaitsForAnUnnamedSubscription(t *testing.T) {
+	for subscribes, want := range map[bool]history.Delivery{true: history.Late, false: history.Lost} {
+		w := owingAnEvent(t, unstated(), -1)
+		w.fold.Limits.HasFaults = false
+		w.publish("o1")
+		w.backlog(history.Backlog{Consumer: "group-1"})
+		if subscribes {
+			w.after(time.Minute, func() { w.apply("o1") })
+		}
+		if r := w.waitForVerdict(); len(r.Delays) != 1 || r.Delays[0].Outcome != want {
+			t.Errorf("it subscribes: %t; the delays are %+v: %s", subscribes, r.Delays, r.Why)
+		}
+	}
+}
+
 // Without a pending query, a replication slot shows whether the event is still pending.
 func TestAnEventBehindASlotsPositionIsLost(t *testing.T) {
 	for isSentAgain, want := range map[bool]history.Delivery{false: history.Lost, true: history.Stuck} {

@@ -131,7 +131,7 @@ const (
 const MaxStalls = 30
 
 // RulesVersion is the version of the rules in this package. Raise it once for each release that can put off or bring forward a probe.
-const RulesVersion = 1
+const RulesVersion = 2
 
 // Limits holds the settings of one trial that decide how long it waits.
 type Limits struct {
