@@ -85,6 +85,22 @@ func TestADuplicateWithoutAFaultIsAWarning(t *testing.T) {
 	}
 }
 
+func TestAPromptRetryByTheAppBreaksTheClaimOnlyIfBothCopiesWereAccepted(t *testing.T) {
+	oneRow := Wire{What: WireReply, Rows: 1, Ended: history.EndedCommit}
+	for _, c := range []struct {
+		answer Wire
+		pause  time.Duration
+		want   string
+	}{{reply, 0, "twice, in a trial without faults"}, {reply, 500 * time.Millisecond, ""}, {Wire{What: WireReply, Error: "busy"}, 0, ""}} {
+		b := begin("o1").place("o1")
+		b.trial.Roles, b.trial.Claims, b.trial.Promise.Time = []string{"app", "consumer"}, []string{OneOwner}, 2*time.Second
+		b.next(app, "select outbox", request, oneRow).message("o1").next("app.0/broker", "publish", carrying(WireRequest, "o1"), c.answer).wait(c.pause)
+		b.next(app, "update outbox", request, Wire{What: WireReply, Rows: 1, Write: true, Ended: history.EndedCommit})
+		b.next(app, "select outbox", request, oneRow).publish("app.0/broker", "o1")
+		wantViolation(t, b.apply("o1").drain(BasisComplete).end(), OneOwner, c.want)
+	}
+}
+
 func TestOnlyTheDatabasesOwnDeadlockIsAWarning(t *testing.T) {
 	for injected, want := range map[string]string{"": "the request for o2 failed", "40P01": ""} {
 		b := begin("o1", "o2").place("o1").relay("o1").apply("o1").call("o2").sql(app, "begin")

@@ -54,6 +54,9 @@ func judgeOwners(f *facts.Facts) (r Finding) {
 	for _, order := range f.Trial.Orders {
 		first, second, eventID := j.findCopies(order, j.areRivals)
 		circumstance := "although nothing had failed"
+		if first != nil && first.Role() == faults.App { // what looks like its prompt mark may record a failure of its own
+			circumstance = "in a trial without faults"
+		}
 		if first == nil && f.Log.CountEventIDs(order) < len(f.Log.EntriesByOrder[order]) && !isRestless(f) {
 			first, second, eventID = j.findCopies(order, j.isUnprovokedCopy)
 			circumstance = "although no fault was injected"
