@@ -93,6 +93,14 @@ func (c *Commits) indexesThatWriteRow(order string) []int {
 // NameOrder reports whether a committed transaction changed a row that names the order, in any table.
 func (c *Commits) NameOrder(order string) bool { return len(c.indexesByOrder[order]) > 0 }
 
+// ThatName returns those transactions.
+func (c *Commits) ThatName(order string) (list []history.Transaction) {
+	for _, i := range c.indexesByOrder[order] {
+		list = append(list, c.transactions[i])
+	}
+	return list
+}
+
 // writesRow reports whether the commit inserts or updates a row of the table that names the order.
 func writesRow(commit history.Commit, table, order string) bool {
 	return slices.ContainsFunc(commit.Rows, func(r history.Changed) bool {

@@ -223,7 +223,10 @@ func (r *Finding) judgeRepublishedWithNewID(f *facts.Facts) {
 	for _, order := range f.Orders.All {
 		usual, rows := f.Trial.Baseline.Events[order], f.Orders.CountFinalRows(order)
 		ids, entries := f.Log.CountEventIDs(order), f.Log.EntriesByOrder[order]
-		if usual == 0 || f.History.IsUndone(order) || ids <= usual || rows <= 1 && contentsDiffer(entries) {
+		if usual == 0 || f.History.IsUndone(order) || ids <= usual {
+			continue
+		}
+		if rows <= 1 && contentsDiffer(entries) && !r.judgeDifferentContents(f, order) {
 			continue
 		}
 		notes := []string{fmt.Sprintf("the log holds %d event ids of %s; without faults it holds %d", ids, order, usual)}
