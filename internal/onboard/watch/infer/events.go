@@ -192,8 +192,9 @@ func (s Seen) findNamingAmong(fieldsOf func(fieldrule.Message) []fieldrule.Field
 			if isKnown || s.orderNamedBy(rows, column, f.Value) < 0 {
 				continue
 			}
-			n := s.namingBy(f, column, rows, messages)
-			found, mostEvents = append(found, n), max(mostEvents, len(n.events))
+			if n := s.namingBy(f, column, rows, messages); len(n.events) > 0 {
+				found, mostEvents = append(found, n), max(mostEvents, len(n.events))
+			}
 		}
 	}
 	return best(found, func(n naming) []bool {

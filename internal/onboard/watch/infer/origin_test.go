@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"io"
 	"strings"
 	"testing"
 
@@ -30,6 +31,18 @@ func TestOnlyTheOutboxsMessagesAreEvents(t *testing.T) {
 		seen.OrderRule, seen.RelayMessages = c.rule, lists.Keep(seen.Messages, func(m Message) bool { return m.Topic == c.relayTopic })
 		if k := seen.Infer(false); k.Order.Value != c.order || k.When.Value != c.when || (k.LeftOut != "") != (c.when != "") {
 			t.Errorf("%s: event.order is %+v and event.when is %+v, want %q and %q", name, k.Order, k.When, c.order, c.when)
+		}
+	}
+}
+
+func TestABodyThatItsFormatRejectsNamesNoOrder(t *testing.T) {
+	for decodeErr, want := range map[error]string{nil: "body:$.order", io.ErrUnexpectedEOF: ""} {
+		seen := service{changes: usualChanges(), messages: []string{`shop|||{"order":"TOKEN","row":ROW}`}}.watch()
+		for i := range seen.Messages {
+			seen.Messages[i].DecodeErr = decodeErr
+		}
+		if got := seen.Infer(false).Order.Value; got != want {
+			t.Errorf("after the error %v, event.order is %q, want %q", decodeErr, got, want)
 		}
 	}
 }

@@ -22,17 +22,8 @@ const maxListedDepth = 8
 // List returns every value of the message that a rule can select: those in the body, the headers, the key and the topic.
 // A body in NDJSON counts as an array. Any other body that is no JSON object or array counts as one value, after those that are packed in it.
 func List(m Message) (list []Field) {
-	var u unpacker
-	document, err := parseJSON(m.Body)
-	if err != nil {
-		if lines := parseJSONLines(m.Body); lines != nil {
-			document, err = lines, nil
-		} else {
-			document, _ = u.unpack(m.Body)
-		}
-	}
-	if list = u.listJSON(nil, "", document); err != nil || len(list) == 0 {
-		list = append(list, Field{sourceWholeBody, sourceWholeBody, string(m.Body)})
+	if m.DecodeErr == nil {
+		list = listBody(m.Body)
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Header)) {
 		if values := m.Header[name]; len(values) > 0 && name != "" && !strings.ContainsAny(name, " \t\r\n:") {
@@ -41,6 +32,22 @@ func List(m Message) (list []Field) {
 	}
 	list = append(list, Field{"key", "key", m.Key}, Field{"topic", "topic", m.Topic})
 	return slices.DeleteFunc(list, func(f Field) bool { return f.Value == "" })
+}
+
+func listBody(body []byte) (list []Field) {
+	var u unpacker
+	document, err := parseJSON(body)
+	if err != nil {
+		if lines := parseJSONLines(body); lines != nil {
+			document, err = lines, nil
+		} else {
+			document, _ = u.unpack(body)
+		}
+	}
+	if list = u.listJSON(nil, "", document); err != nil || len(list) == 0 {
+		list = append(list, Field{sourceWholeBody, sourceWholeBody, string(body)})
+	}
+	return list
 }
 
 func (u *unpacker) listJSON(path jsonPath, name string, value any) (list []Field) {
