@@ -41,8 +41,6 @@ type Server struct {
 	Roles []string
 	// IsManaged is false for a user's own server, whose other databases are real.
 	IsManaged bool
-	// BlocksLibpq means that postgres_fdw and dblink cannot connect from there.
-	BlocksLibpq bool
 }
 
 // Problem is something in a file that cannot be applied. Position counts characters from 1.
@@ -63,13 +61,10 @@ var (
 	copyFromStdinPattern       = lazyregexp.New(`(?i)^copy .* from stdin\b`)
 	transactionControlPattern  = lazyregexp.New(`(?i)^(begin|start transaction|commit|end|rollback|abort|savepoint|release|prepare transaction)\b`)
 	// aboutServerPattern matches a statement that would outlast the run and reach other trials, or another server. The
-	// copies of a database have none of its subscriptions anyway.
-	aboutServerPattern = lazyregexp.New(`(?i)^(alter system|(create|alter|drop|comment on) subscription)\b`)
+	// copies of a database have none of its subscriptions anyway. Without a user mapping, a foreign table cannot connect.
+	aboutServerPattern = lazyregexp.New(`(?i)^(alter system|(create|alter|drop|comment on) (subscription|user mapping))\b`)
 	alterSystemPattern = lazyregexp.New(`(?i)^alter system set ?"?([\w.]+)`)
 	tablespacePattern  = lazyregexp.New(`(?i)^(create|drop) tablespace\b`)
-	// foreignServerPattern has the wrapper as its group.
-	foreignServerPattern = lazyregexp.New(`(?i)^create server\b.*?foreign data wrapper ?"?(\w+)`)
-	dblinkPattern        = lazyregexp.New(`(?i)^create extension ?(if not exists ?)?"?dblink\b`)
 	// newerDumpPattern matches what pg_dump writes for its own version. An older server refuses it, and no schema depends on it.
 	newerDumpPattern = lazyregexp.New(
 		`(?i)^(set (transaction_timeout = 0|default_toast_compression = '?\w+'?)$|select \* from pg_catalog\.pg_restore_(relation|attribute)_stats\()`)
@@ -96,7 +91,7 @@ func Read(sql string, server Server) ([]Statement, *Problem) {
 }
 
 func newFile(server Server) *file {
-	return &file{isServerManaged: server.IsManaged, blocksLibpq: server.BlocksLibpq, roles: slices.Concat(server.Roles, []string{"public", "current_user", "current_role", "session_user"})}
+	return &file{isServerManaged: server.IsManaged, roles: slices.Concat(server.Roles, []string{"public", "current_user", "current_role", "session_user"})}
 }
 
 func (f *file) readPart(sql string, isLast bool) (part, *Problem) {
@@ -203,7 +198,6 @@ func withoutDatabaseClause(sql string) string {
 type file struct {
 	sql             string
 	isServerManaged bool
-	blocksLibpq     bool
 	isDump          bool
 	roles           []string
 	database        string // the one that the file has connected to
@@ -216,25 +210,10 @@ func (f *file) checkStatement(p piece) *Problem {
 		return f.problem(p, "ALTER DATABASE names a database that the trials do not use", "write the setting into postgres.settings in the manifest")
 	case tablespacePattern.MatchString(p.text):
 		return f.problem(p, "a tablespace belongs to the whole server", "remove the tablespaces from the file, or dump the database with --no-tablespaces")
-	case f.mayReachOtherServer(p.text):
-		return f.problem(p, "it would let the trials reach a database that is not their own",
-			"remove it with what depends on it; postgres_fdw and dblink may stay with --database local, where they cannot connect")
 	case !f.isServerManaged && roleInDatabasePattern.MatchString(p.text):
 		return f.problem(p, "IN DATABASE names a database of your own server, which the trials do not use", "remove the statement, or leave out the URL of --postgres")
 	}
 	return nil
-}
-
-func (f *file) mayReachOtherServer(text string) bool {
-	match := foreignServerPattern.FindStringSubmatch(text)
-	if match == nil {
-		return !f.blocksLibpq && dblinkPattern.MatchString(text)
-	}
-	wrapper := strings.ToLower(match[1])
-	if wrapper == "postgres_fdw" || wrapper == "dblink_fdw" {
-		return !f.blocksLibpq
-	}
-	return wrapper != "file_fdw"
 }
 
 func (f *file) problem(p piece, what, fix string) *Problem {

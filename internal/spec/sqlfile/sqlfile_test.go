@@ -26,6 +26,7 @@ var cases = []struct{ name, file, want string }{
 	{"a transaction", "BEGIN; SELECT 1; END;", "BEGIN;|SELECT 1;|END;"},
 	{"rows", "COPY a (b) FROM stdin;\nit's;\n\\N\n\\.\r\nSELECT 1;", "COPY a (b) FROM stdin;<it's;\n\\N\n|SELECT 1;"},
 	{"the server", `ALTER /* all */ SYSTEM SET fsync = on; DROP DATABASE"a"; CREATE SUBSCRIPTION s CONNECTION '' PUBLICATION p; ALTER TABLE system ADD b int`, "ALTER TABLE system ADD b int"},
+	{"a foreign server", "CREATE SERVER a FOREIGN DATA WRAPPER b; CREATE USER MAPPING FOR PUBLIC SERVER a;", "CREATE SERVER a FOREIGN DATA WRAPPER b;"},
 	{"a newer pg_dump", "SET transaction_timeout = 0; SET lock_timeout = 0;", "SET lock_timeout = 0;"},
 	{"a role in a database", `ALTER ROLE me IN DATABASE "ä b" SET search_path = a`, "ALTER ROLE me SET search_path = a"},
 	{"pg_dump", "\\restrict k\nCREATE DATABASE shop; ALTER DATABASE shop OWNER TO me;\n\\connect shop\nSELECT 1; ALTER FUNCTION f(a int, b int) OWNER TO shop;" +
@@ -71,22 +72,6 @@ func TestProblems(t *testing.T) {
 	} {
 		if _, problem := Read(file, Server{}); problem == nil || !strings.Contains(problem.What+problem.Fix, want) {
 			t.Errorf("%q: got %+v, want %q", file, problem, want)
-		}
-	}
-}
-
-func TestAWayToAnotherServerIsRefusedUnlessItIsBlocked(t *testing.T) {
-	for file, wantRefused := range map[string][2]bool{
-		"CREATE SERVER a FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host 'a')": {true, false},
-		"CREATE EXTENSION IF NOT EXISTS dblink WITH SCHEMA public":             {true, false},
-		`create server "a" foreign data wrapper "mysql_fdw"`:                   {true, true},
-		"CREATE SERVER a FOREIGN DATA WRAPPER file_fdw":                        {false, false},
-		"CREATE EXTENSION postgres_fdw":                                        {false, false},
-	} {
-		for i, server := range []Server{{}, {BlocksLibpq: true}} {
-			if _, problem := Read(file, server); (problem != nil) != wantRefused[i] {
-				t.Errorf("%q on %+v: the problem is %+v", file, server, problem)
-			}
 		}
 	}
 }

@@ -42,7 +42,7 @@ func (r *reader) preparesMigrations(file string) bool {
 	if r.Dialect != databases.PostgresDialect || !r.matches(sqlFile, file) {
 		return false
 	}
-	_, problem := sqlfile.Read(r.text(file), sqlfile.Server{IsManaged: true, BlocksLibpq: true})
+	_, problem := sqlfile.Read(r.text(file), sqlfile.Server{IsManaged: true})
 	return problem == nil && r.matches(`(?i)create\s+(role|user|schema)\b`, r.text(file))
 }
 

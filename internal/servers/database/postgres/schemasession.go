@@ -31,7 +31,6 @@ const (
 type schemaSession struct {
 	conn            *pgconn.PgConn
 	isServerManaged bool
-	blocksLibpq     bool
 	// hasSharedTransaction is true while a transaction is open that the session has begun, and not the file.
 	hasSharedTransaction bool
 }

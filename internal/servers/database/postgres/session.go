@@ -61,8 +61,7 @@ func (s *writeSession) Run(ctx context.Context, sql string) (map[string]string, 
 }
 
 func (s *writeSession) ApplySchemaFiles(ctx context.Context, files []io.Reader) error {
-	_, isLocal := s.server.Managed.(*cluster)
-	sender := &schemaSession{conn: s.conn.PgConn(), isServerManaged: s.server.IsManaged(), blocksLibpq: isLocal}
+	sender := &schemaSession{conn: s.conn.PgConn(), isServerManaged: s.server.IsManaged()}
 	lastCleanStart := 0 // the last file that began outside a transaction
 	for i, file := range files {
 		if !sender.isInTransaction() {
@@ -96,7 +95,7 @@ func applySchemaFile(ctx context.Context, conn *pgx.Conn, sender *schemaSession,
 	if err != nil {
 		return err
 	}
-	for statement, problem := range sqlfile.Stream(file, sqlfile.Server{Roles: roles, IsManaged: sender.isServerManaged, BlocksLibpq: sender.blocksLibpq}) {
+	for statement, problem := range sqlfile.Stream(file, sqlfile.Server{Roles: roles, IsManaged: sender.isServerManaged}) {
 		if problem != nil {
 			return &database.SchemaError{File: i, Problem: *problem}
 		}
