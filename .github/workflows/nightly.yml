@@ -50,9 +50,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [packages, command, queues, incidents-1, incidents-2, incidents-3, e2e-1, e2e-2, e2e-3, e2e-4, mariadb, mysql]
+        part: [packages, command, e2e, incidents, mysql]
     runs-on: ubuntu-24.04
-    timeout-minutes: 45 # at most 30 minutes for a part, after everything is installed and compiled
+    timeout-minutes: 135
     steps:
       - uses: actions/checkout@v5.0.0
       - uses: actions/setup-go@v6.0.0

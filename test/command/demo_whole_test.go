@@ -11,7 +11,7 @@ import (
 
 // The reference is named first, and is what a demonstration ends with: its sweep takes minutes.
 func TestAMutantIsCaughtBeforeTheReferenceBegins(t *testing.T) {
-	t.Parallel()
+	takeTurn(t)
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/test/internal/testbinary"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // These are the exit statuses that the manual promises.
@@ -49,7 +50,7 @@ func (m withCommands) Run() int {
 	dir, err := os.MkdirTemp("", "outboxtest-binary-")
 	if err == nil {
 		defer func() { _ = os.RemoveAll(dir) }()
-		err = errors.Join(installCommand(dir), m.replace(dir))
+		err = errors.Join(turns.DoubleParallelFlag(), installCommand(dir), m.replace(dir))
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -93,6 +94,16 @@ func needsServers(t *testing.T) {
 	}
 }
 
+var limiter = turns.NewLimiter()
+
+// takeTurn is t.Parallel for a test that starts servers.
+func takeTurn(t *testing.T) {
+	t.Helper()
+	needsServers(t)
+	t.Parallel()
+	t.Cleanup(limiter.Wait())
+}
+
 func TestScripts(t *testing.T) { runScripts(t, "testdata") }
 
 func TestSmokeScripts(t *testing.T) {
@@ -108,6 +119,7 @@ func TestScriptsWithServers(t *testing.T) {
 // runScripts runs the .txtar files of a folder. In a script, `exits N outboxtest ...` runs the
 // command and checks its exit status. After that, stdout and stderr check what it printed.
 func runScripts(t *testing.T, dir string) {
+	t.Parallel()
 	testdata, err := filepath.Abs("testdata")
 	if err != nil {
 		t.Fatal(err)
@@ -128,6 +140,7 @@ func runScripts(t *testing.T, dir string) {
 			"exits": exits,
 		},
 		Setup: func(e *testscript.Env) error {
+			e.Defer(limiter.Wait())
 			e.Setenv("HISTORIES", histories)
 			e.Setenv("SHOP", correctShop)
 			e.Setenv("CAFE", filepath.Join(testdata, "cafe"))

@@ -47,6 +47,7 @@ func TestTheCommandsOfThePages(t *testing.T) {
 		if filepath.Base(t.Name()) == filepath.Base(tutorial) {
 			return // TestTheTutorial executes that page in the folder that it describes
 		}
+		t.Cleanup(limiter.Wait())
 		dir := usersFolder(t)
 		for _, line := range lines {
 			switch {
@@ -62,7 +63,7 @@ func TestTheCommandsOfThePages(t *testing.T) {
 
 // Four pods and the joining job come to the cells and the verdict of one whole run.
 func TestTheJobsForKubernetes(t *testing.T) {
-	t.Parallel()
+	takeTurn(t)
 	dir := usersFolder(t)
 	for _, name := range []string{"shards", "join"} {
 		var job struct {

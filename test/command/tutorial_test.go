@@ -22,8 +22,7 @@ var (
 
 // The test does what the tutorial says: it types the commands of each console block, and applies each diff.
 func TestTheTutorial(t *testing.T) {
-	needsServers(t)
-	t.Parallel()
+	takeTurn(t)
 	reader := shell{dir: filepath.Join(t.TempDir(), "outboxtest")}
 	if err := os.CopyFS(filepath.Join(reader.dir, "docs/examples/shop"), os.DirFS(exampleShop)); err != nil {
 		t.Fatal(err)

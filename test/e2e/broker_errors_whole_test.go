@@ -15,6 +15,7 @@ import (
 // On each broker, the reference survives every default refusal and a poison order. A mutant that takes one of the
 // refusals for a success loses its event.
 func TestTheBrokersErrors(t *testing.T) {
+	t.Parallel()
 	mutants := map[faults.Refusal]string{
 		brokers.NoResponders: "unroutable-as-sent", brokers.Nack: "refused-as-sent", brokers.Return: "unroutable-as-sent",
 		"UNKNOWN_SERVER_ERROR": "swallow-publish-error", brokers.BatchEntry: "refused-as-sent",

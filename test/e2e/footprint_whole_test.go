@@ -15,13 +15,17 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
+// The mutants cover each property that rests on a query, each way to read an outbox, and each kind of consumer. Only a manifest
+// can say that a second consumer should have had an effect, so dedupe-shared-between-consumers is not among them.
 func TestTheMutantsNeedNoQuery(t *testing.T) {
 	t.Parallel()
-	for _, b := range builtin.All() {
-		// Only the manifest can say that a second consumer should have had an effect.
-		if b.ExpectedViolation == "" || b.Name == "dedupe-shared-between-consumers" {
-			continue
-		}
+	for _, name := range []string{
+		"save-then-send", "send-then-save", "mark-before-publish", "last-id-cursor", "publish-with-acks-0", "new-id-for-each-retry",
+		"dedupe-on-broker-id", "effect-outside-dedupe-transaction", "ack-before-apply", "stale-snapshot", "alarm-on-count", "refused-as-sent",
+		"overtake-locked-rows", "pay-then-send", "check-without-lock", "event-for-each-retry", "cancel-without-event", "skip-failed-publish",
+		"swallow-handler-error", "handle-before-commit", "effect-outside-mark", "confirm-while-publishing", "position-before-publish",
+	} {
+		b := findBuiltin(t, name)
 		t.Run(b.Name, func(t *testing.T) {
 			result := runWithoutQueries(t, b, properties.Fail)
 			if !slices.ContainsFunc(result.Properties, func(p report.Property) bool { return p.Name == b.ExpectedViolation && len(p.Violations) > 0 }) {
@@ -67,16 +71,16 @@ func withoutQueries(target targets.Target) targets.Target {
 }
 
 func runWithoutQueries(t *testing.T, b builtin.Builtin, want properties.Verdict) harness.Result {
-	target := withoutQueries(b.Target)
+	target := withoutQueries(b.OnFastestClock())
 	o := harness.Options{Orders: 1, Replays: 1, StopAtFirst: true, Out: t.TempDir()}
 	if b.Incident != "" {
 		o.Incidents, o.OnlyIncidents, o.Orders = true, []string{b.Incident}, 0
 	} else if b.ExpectedViolation == properties.PerCustomerOrder {
 		o.Orders = 2
-	} else if want == properties.Fail && len(target.Operations) > 0 { // the quick plan comes to the operations sooner
+	} else if b.Name != "polling" { // one reference shows that the learned queries hold in every cell
 		o.Quick, o.Orders = true, 0
 	}
-	result, err := openOwnSession(t, session.Options{CanAddJobs: want == properties.Pass}).Run(t.Context(), target, o)
+	result, err := openOwnSession(t, session.Options{CanAddJobs: true}).Run(t.Context(), target, o)
 	t.Log(result.Caveat)
 	wantVerdictOfResult(t, result, err, want)
 	return result

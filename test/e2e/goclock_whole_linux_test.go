@@ -20,6 +20,7 @@ func slowGoRelay(t *testing.T, file string) targets.Target {
 }
 
 func TestAGoRelayFollowsTheClock(t *testing.T) {
+	t.Parallel()
 	const outage = `faults: [{at: 'relay.0/broker "publish" #1 before', do: cut, for: 6m}]`
 	goRun, refusesLinkStep := slowGoRelay(t, "manifest.yaml"), slowGoRelay(t, "manifest.yaml")
 	goRun.Build, goRun.Relay.Start = nil, []string{"go", "run", "."}

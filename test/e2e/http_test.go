@@ -81,6 +81,7 @@ func TestAnAcceptedOrderDiesWithItsApp(t *testing.T) {
 
 // An HTTP app that takes no orders is bad input, and the error shows the app's response.
 func TestAnAppByHTTPThatTakesNoOrders(t *testing.T) {
+	t.Parallel()
 	for target, want := range map[string]string{
 		"app-by-http-refuses": "app.0 answered POST /orders with HTTP 503: the warehouse is closed, postgres://",
 		"app-by-http-closes":  "app.0 gave no answer to POST /orders: the connection was closed",

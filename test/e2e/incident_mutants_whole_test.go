@@ -40,11 +40,10 @@ func incidentPairs(t *testing.T) []incidentPair {
 // Other tests give these mutants scenarios that were written for them. Here the built-in stories must catch them, and
 // the quick sweep must not.
 func TestEachIncidentCatchesItsMutant(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs PostgreSQL and a broker")
-	}
+	t.Parallel()
 	for _, pair := range incidentPairs(t) {
 		t.Run(pair.only, func(t *testing.T) {
+			takeTurn(t)
 			incident := harness.Options{Incidents: true, OnlyIncidents: []string{pair.only}}
 			t.Run("twin", func(t *testing.T) { wantVerdictOfRun(t, pair.twin, incident, properties.Pass) })
 			t.Run("mutant", func(t *testing.T) {

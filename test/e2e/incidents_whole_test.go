@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -19,9 +20,7 @@ import (
 // A reference survives every variant that needs no claim, and every variant has a verdict. The reference polling runs
 // on every broker, and each of the others on its default broker.
 func TestTheReferencesSurviveTheIncidents(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs PostgreSQL and the brokers")
-	}
+	t.Parallel()
 	for _, b := range builtin.All() {
 		if b.ExpectedViolation != "" {
 			continue
@@ -34,14 +33,41 @@ func TestTheReferencesSurviveTheIncidents(t *testing.T) {
 	}
 }
 
+// incidentsFor returns the incidents that meet what a reference does differently from the others.
+func incidentsFor(reference, broker string) []string {
+	switch reference {
+	case "polling":
+		if broker != string(brokers.NATS) {
+			return []string{"broker-restart", "long-outage", "poison", "downtime"} // [TestTheBrokersErrors] has the errors
+		}
+	case "polling-own-queue", "polling-batches", "polling-transactions", "polling-in-order", "shop":
+		return []string{"errors", "broker-restart", "poison"}
+	case "cdc-orders":
+		return []string{"failover", "poison"}
+	}
+	return []string{"*"}
+}
+
+// folderWith copies built-in incidents. To choose them by name would turn their warnings into failures.
+func folderWith(t *testing.T, incidents []string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for _, name := range incidents {
+		if out, err := exec.CommandContext(t.Context(), "sh", "-c", `cp ../../internal/sweep/incident/stories/??-$0.yaml "$1"`, name, dir).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	return dir
+}
+
 func wantIncidentsSurvived(t *testing.T, reference, broker string) {
 	t.Helper()
 	// These relays always take the oldest rows first, so they block behind a poison event.
 	blocksBehindPoison := slices.Contains([]string{"polling-in-order", "polling-transactions", "shop"}, reference)
 	hasBroker := broker != string(brokers.None)
 	b := findBuiltin(t, reference)
-	o := harness.Options{Incidents: true, Out: t.TempDir()}
-	result, err := openUntilCleanup(t, session.Options{Broker: broker, JobCount: 4, CanAddJobs: true}).Run(t.Context(), b.Target, o)
+	o := harness.Options{Incidents: true, IncidentsFrom: folderWith(t, incidentsFor(reference, broker)), Out: t.TempDir()}
+	result, err := openOwnSession(t, session.Options{Broker: broker, CanAddJobs: true}).Run(t.Context(), b.Target, o)
 	var text strings.Builder
 	if err != nil || report.Write(&text, result, false) != nil || result.Verdict != properties.Pass {
 		t.Fatalf("%v\n%s", err, &text)

@@ -14,6 +14,7 @@ import (
 )
 
 func TestIsolationOnEachBroker(t *testing.T) {
+	t.Parallel()
 	for kind, ownURL := range map[string]string{"rabbitmq": "amqp://me:mine@mq.test:5672/shop", "kafka": "kafka://events.test:29092", "sqs": "http://aws.test:4566"} {
 		t.Run(kind, func(t *testing.T) {
 			s := sessionOnBroker(t, kind)

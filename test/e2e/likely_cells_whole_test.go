@@ -14,6 +14,7 @@ import (
 // With StopAtFirst, the harness records only one run if a likely cell already fails. Otherwise it records all runs
 // and visits all their cells.
 func TestALikelyCellFailsBeforeTheOtherRunsAreRecorded(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		target, points string
 		verdict        properties.Verdict

@@ -36,6 +36,7 @@ func wantCauseOf(t *testing.T, v triage.Trial, property, want string) {
 }
 
 func TestBulkPlacesPaddedOrdersWithEveryKindOfApp(t *testing.T) {
+	t.Parallel()
 	const padding = 70_000 // more than a pipe holds
 	// The database refuses an event without the whole padding.
 	needsPadding := addSchema(`ALTER TABLE outbox ADD CHECK (length(coalesce(payload->>'padding', '')) = 70000)`)
@@ -106,6 +107,7 @@ func TestLoadThatATargetCannotTakeIsNotApplicable(t *testing.T) {
 
 // The mutant looks only at the newest rows, which is enough as long as the workload waits for each event.
 func TestADowntimeLastsForTheWorkload(t *testing.T) {
+	t.Parallel()
 	const (
 		workload = "workload: [{place: {order: o1}}, {place: {order: o2}}, {place: {order: o3}}, {place: {order: o4}}, {bulk: {orders: 3}}]\n"
 		kill     = `{at: 'relay.0/broker "publish" #1 before', do: kill, for: the workload}`
@@ -130,6 +132,7 @@ func TestADowntimeLastsForTheWorkload(t *testing.T) {
 
 // The relay's poll waits at the proxy while the row grows old.
 func TestTimePassesAtAPoint(t *testing.T) {
+	t.Parallel()
 	sc := parseScenario(t, "pace: batch\n"+withFaults(oneOrder, faultAt(`relay.0/postgres "set" #1 before`, "elapse 10m")))
 	for age, want := range map[string][]string{"9 min": {properties.NoLostEvent}, "1 year": nil} {
 		t.Run(age, func(t *testing.T) {
@@ -140,6 +143,7 @@ func TestTimePassesAtAPoint(t *testing.T) {
 }
 
 func TestTimeDoesNotPassWhereTheTargetWouldNotice(t *testing.T) {
+	t.Parallel()
 	const trigger = `CREATE FUNCTION react() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NULL; END $$;
 		CREATE TRIGGER react AFTER UPDATE ON outbox EXECUTE FUNCTION react(); ALTER TABLE outbox ENABLE ALWAYS TRIGGER react`
 	for name, list := range map[string][]string{

@@ -21,6 +21,7 @@ const (
 )
 
 func TestALongOutage(t *testing.T) {
+	t.Parallel()
 	givesUpOnOldRows := wanting(t, "o.created_at > now() - interval '9 min'")
 	for name, c := range map[string]struct {
 		target targets.Target
@@ -61,6 +62,7 @@ func countingAttempts(t *testing.T, condition string) targets.Target {
 
 // No elapse can count up a relay's attempts, so a part of the outage has to pass in real time.
 func TestALongOutageUsesUpALimitOnAttempts(t *testing.T) {
+	t.Parallel()
 	sc := parseScenario(t, withFaults(oneOrder, brokerIsAway, tenMinutesPass))
 	for condition, want := range map[string][]string{"o.rejections < 25": {properties.NoLostEvent}, "true": nil} {
 		t.Run(condition, func(t *testing.T) {
@@ -83,6 +85,7 @@ func TestALateOutageStillHasItsDowntime(t *testing.T) {
 }
 
 func TestTimePassesWhilePostgresIsDown(t *testing.T) {
+	t.Parallel()
 	sc := parseScenario(t, "pace: batch\n"+withFaults(oneOrder, faultAt(`relay.0/postgres "set" #1 before`, "restart postgres"), tenMinutesPass))
 	for age, want := range map[string][]string{"9 min": {properties.NoLostEvent}, "1 year": nil} {
 		t.Run(age, func(t *testing.T) {
@@ -93,6 +96,7 @@ func TestTimePassesWhilePostgresIsDown(t *testing.T) {
 }
 
 func TestACleanupMustSpareTheRowsOfARelayThatIsDown(t *testing.T) {
+	t.Parallel()
 	sc := parseScenario(t, withFaults(twoOrders, `{at: 'relay.0/broker "publish" #1 before', do: kill, for: the workload}`, `{do: elapse 168h}`))
 	for column, want := range map[string][]string{"created_at": {properties.NoLostEvent}, "published_at": nil} {
 		t.Run(column, func(t *testing.T) {
@@ -105,6 +109,7 @@ func TestACleanupMustSpareTheRowsOfARelayThatIsDown(t *testing.T) {
 }
 
 func TestAPollMustNotOutgrowItsTimeout(t *testing.T) {
+	t.Parallel()
 	const growsWithBacklog = "pg_sleep((SELECT count(*) FROM outbox WHERE published_at IS NULL) / 1000.0) IS NOT NULL"
 	for name, c := range map[string]struct {
 		condition, orders string
@@ -125,6 +130,7 @@ func TestAPollMustNotOutgrowItsTimeout(t *testing.T) {
 
 // The relay puts all pending events into one message, and the broker's limit is a megabyte.
 func TestEventsThatFitOneByOneMayNotFitTogether(t *testing.T) {
+	t.Parallel()
 	for padding, want := range map[string][]string{"100000": {properties.NoLostEvent}, "1000": nil} {
 		t.Run(padding, func(t *testing.T) {
 			target := variation(t, "relay-publishes-batches")
@@ -146,6 +152,7 @@ func TestABulkStepGivesUpOnAnAppThatHangs(t *testing.T) {
 
 // The consumer is killed between its commit and its acknowledgement, and is down for a week.
 func TestAConsumerMustRememberItsEventsAcrossADowntime(t *testing.T) {
+	t.Parallel()
 	sc := parseScenario(t, withFaults(oneOrder, `{at: 'consumer.0/broker "ack" #1 before', do: kill, for: the workload}`, `{do: elapse 168h}`))
 	for retention, want := range map[string][]string{"6 days": {properties.AppliedOnce}, "8 days": nil} {
 		t.Run(retention, func(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 // The target is not at fault if the broker loses an acknowledged event. The verdict is unknown, and the result
 // blames the broker.
 func TestABrokerThatLosesWhatItAcknowledgedIsToBlame(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name, scenario string
 		// The broker deletes the event of the order "lost" when the event of the order "when" is published.

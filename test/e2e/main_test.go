@@ -31,6 +31,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 	"github.com/outboxtest/outboxtest/test/internal/testbinary"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 func TestMain(m *testing.M) {
@@ -38,7 +39,7 @@ func TestMain(m *testing.M) {
 		harness.Child(childTargets()...)
 	}
 	code := 1
-	if err := errors.Join(doubleParallelLimit(), sessions.prepare()); err != nil {
+	if err := errors.Join(turns.DoubleParallelFlag(), sessions.prepare()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 	} else {
 		code = m.Run()

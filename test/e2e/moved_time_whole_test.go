@@ -14,6 +14,7 @@ import (
 // The first event goes out twice, because the second is missing until the lease of their batch ends. If its id comes from
 // created_at, only a move gives the duplicate another id.
 func TestAMovedTimeCreatesNoViolation(t *testing.T) {
+	t.Parallel()
 	const claim = `ALTER TABLE outbox ADD due_at timestamptz;
 		CREATE FUNCTION claim() RETURNS TABLE (id bigint, event_id text, payload json) LANGUAGE sql AS $$
 			UPDATE outbox SET due_at = now() + interval '45 seconds' WHERE published_at IS NULL AND (due_at IS NULL OR due_at < now())
@@ -38,6 +39,7 @@ func TestAMovedTimeCreatesNoViolation(t *testing.T) {
 
 // The relay is killed after it has noted in JSON when it will try again.
 func TestARetryTimeInJSONIsNoLoss(t *testing.T) {
+	t.Parallel()
 	const claim = `ALTER TABLE outbox ADD meta jsonb;
 		CREATE FUNCTION claim() RETURNS SETOF outbox LANGUAGE sql AS $$
 			UPDATE outbox SET meta = jsonb_build_object('retry', now() + interval '2 hours') WHERE published_at IS NULL AND meta IS NULL RETURNING * $$`
@@ -53,6 +55,7 @@ func TestARetryTimeInJSONIsNoLoss(t *testing.T) {
 }
 
 func TestAnElapseIsNotSurvivedByADate(t *testing.T) {
+	t.Parallel()
 	for columnType, want := range map[string]properties.Verdict{"date": properties.UnknownResult, "timestamptz": properties.Pass} {
 		t.Run(columnType, func(t *testing.T) {
 			target := reference(t)

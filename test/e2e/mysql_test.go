@@ -25,7 +25,7 @@ func wantExpectedVerdict(t *testing.T, s *harness.Session, name string, o harnes
 	t.Helper()
 	b := findBuiltin(t, name)
 	o.Out, o.Replays, o.StopAtFirst = t.TempDir(), 1, b.ExpectedViolation != ""
-	result, err := s.Run(t.Context(), b.Target, o)
+	result, err := s.Run(t.Context(), b.OnFastestClock(), o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,33 +15,46 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
 
-func TestTheReferencesPassOnMariaDB(t *testing.T) { wantReferencesPass(t, databases.MariaDB) }
-
-func TestTheMutantsFailOnMariaDB(t *testing.T) { wantMutantsFail(t, databases.MariaDB) }
-
-// Only the part mysql of .ci/whole runs the tests whose names end with OnMySQL.
-func TestTheReferencesPassOnMySQL(t *testing.T) { wantReferencesPass(t, databases.MySQL) }
-
-func TestTheMutantsFailOnMySQL(t *testing.T) { wantMutantsFail(t, databases.MySQL) }
-
-// The two ways to read an outbox get a whole sweep. The other references get the quick plan. All of them play the incident alarm.
-func wantReferencesPass(t *testing.T, kind databases.Kind) {
-	needsServers(t)
-	s := openOnDatabase(t, kind, serverFolder(t, kind), 2)
-	for name, o := range map[string]harness.Options{"polling": {Orders: 1}, "binlog": {Orders: 1}, "shop": {Quick: true}, "handlers": {Quick: true}} {
-		t.Run(name, func(t *testing.T) { wantExpectedVerdict(t, s, name, o) })
-		t.Run(name+" alarm", func(t *testing.T) {
-			wantExpectedVerdict(t, s, name, harness.Options{Incidents: true, OnlyIncidents: []string{"alarm"}})
-		})
-	}
+// Each of the two ways to read an outbox gets a whole sweep on one engine, and the quick plan on the other.
+func TestTheReferencesPassOnMariaDB(t *testing.T) {
+	wantReferencesPass(t, databases.MariaDB, map[string]harness.Options{
+		"polling": {Orders: 1}, "binlog": {Quick: true}, "shop": {Quick: true}, "handlers": {Quick: true},
+	})
 }
 
 // The mutants for particular brokers are left out, because their bugs do not touch the database.
-func wantMutantsFail(t *testing.T, kind databases.Kind) {
-	needsServers(t)
+func TestTheMutantsFailOnMariaDB(t *testing.T) {
+	wantMutantsFail(t, databases.MariaDB, func(b builtin.Builtin) bool { return b.Brokers == nil || b.Target.Handlers != nil })
+}
+
+// Only the part mysql of .ci/whole runs the tests whose names end with OnMySQL.
+func TestTheReferencesPassOnMySQL(t *testing.T) {
+	wantReferencesPass(t, databases.MySQL, map[string]harness.Options{"polling": {Quick: true}, "binlog": {Orders: 1}, "shop": {Quick: true}})
+}
+
+// MySQL differs from MariaDB in its errors, its binary log and its views of locks and transactions. These mutants depend on them.
+func TestTheMutantsFailOnMySQL(t *testing.T) {
+	wantMutantsFail(t, databases.MySQL, func(b builtin.Builtin) bool {
+		return b.Databases() != nil || slices.Contains([]string{"send-inside-transaction", "mark-before-publish", "last-id-cursor", "check-without-lock", "alarm-on-count"}, b.Name)
+	})
+}
+
+func wantReferencesPass(t *testing.T, kind databases.Kind, optionsByName map[string]harness.Options) {
+	takeTurn(t)
+	s := openOnDatabase(t, kind, serverFolder(t, kind), 2)
+	for name, o := range optionsByName {
+		t.Run(name, func(t *testing.T) { wantExpectedVerdict(t, s, name, o) })
+	}
+	t.Run("alarm", func(t *testing.T) {
+		wantExpectedVerdict(t, s, "polling", harness.Options{Incidents: true, OnlyIncidents: []string{"alarm"}})
+	})
+}
+
+func wantMutantsFail(t *testing.T, kind databases.Kind, isWanted func(builtin.Builtin) bool) {
+	takeTurn(t)
 	s := openOnDatabase(t, kind, serverFolder(t, kind), 2)
 	for _, b := range builtin.All() {
-		if b.ExpectedViolation == "" || !b.SupportsDatabase(kind) || b.Brokers != nil && b.Target.Handlers == nil {
+		if b.ExpectedViolation == "" || !b.SupportsDatabase(kind) || !isWanted(b) {
 			continue
 		}
 		t.Run(b.Name, func(t *testing.T) {

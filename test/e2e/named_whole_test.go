@@ -12,9 +12,7 @@ import (
 )
 
 func TestQuickJudgesOrdersThatTheAnswerNames(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs PostgreSQL and a broker")
-	}
+	takeTurn(t)
 	for name, violated := range map[string]string{
 		"named-by-answer":                  "",
 		"named-by-answer-saves-then-sends": properties.NoLostEvent,

@@ -26,6 +26,7 @@ type oneFaultMutant struct {
 // Each mutant goes through a group of variants that differ in one thing, and survives all but its own. The twin survives
 // the whole group.
 func TestOnlyItsOwnFaultCatchesAMutant(t *testing.T) {
+	t.Parallel()
 	const stall, lost = properties.NoStall, properties.NoLostEvent
 	for _, c := range []struct {
 		broker, group, twin string

@@ -15,6 +15,7 @@ import (
 
 // In place of a line, each exchange gets the kind of trial from which its line would come.
 func TestABugLiesBetweenTwoSteps(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ mutant, fault, property, want string }{
 		{"save-then-send", `kill at app.0/postgres "commit" #1 unanswered`, properties.NoLostEvent, "committed calm the app was killed here; published calm"},
 		{"send-inside-transaction", `kill at app.0/postgres "commit" #1 before`, properties.NoGhostEvent, "published calm the app was killed here; committed calm"},

@@ -66,6 +66,7 @@ func outcomesOf(v triage.Trial) (list []string) {
 
 // The relays differ only in which rows they take. Each is killed after it has claimed the row of o1.
 func TestTheProbesTellWhatBecameOfAnEvent(t *testing.T) {
+	t.Parallel()
 	const anotherIsClaimed = "EXISTS (SELECT FROM outbox o WHERE o.published_at IS NULL AND o.claimed_at IS NOT NULL)"
 	for name, c := range map[string]struct {
 		schema string
@@ -91,6 +92,7 @@ func TestTheProbesTellWhatBecameOfAnEvent(t *testing.T) {
 }
 
 func TestARelayThatOnlyARestartRevivesHasStalled(t *testing.T) {
+	t.Parallel()
 	for relay, want := range map[string][]string{"relay-stops-after-an-error": {"no-stall: stalled"}, "relay-claims-by-function": nil} {
 		t.Run(relay, func(t *testing.T) {
 			r := prepareRun(t, borrowSession(t), claimingTarget(t, relay, claimFunction("", "true")))

@@ -11,6 +11,7 @@ import (
 )
 
 func TestWhatARoleDoesWithAnErrorOfPostgres(t *testing.T) {
+	t.Parallel()
 	const (
 		conflict = `refuse at app.0/postgres "commit" #1 before, with 40001`
 		readOnly = `refuse at relay.0/postgres "update outbox" #1 before, with 25006, for the connection`

@@ -30,6 +30,7 @@ func testRestartsArePassed(t *testing.T, s *harness.Session, name, server string
 }
 
 func TestTheReferencesPassRestarts(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"polling", "cdc"} {
 		for _, server := range []string{"postgres", "broker"} {
 			t.Run(name+" "+server, func(t *testing.T) { testRestartsArePassed(t, borrowSession(t), name, server) })
@@ -74,6 +75,7 @@ func TestWhatRabbitMQLosesInARestart(t *testing.T) {
 
 // Only an orderly shutdown answers the waiting pulls, so the mutant is its own twin under SIGKILL.
 func TestAWaitingPullIsToldOfTheShutdown(t *testing.T) {
+	t.Parallel()
 	const restart = `restart broker at relay.0/broker "publish" #2 before`
 	for fault, want := range map[string][]string{restart: {properties.NoStall}, restart + ", by SIGKILL": nil} {
 		t.Run(fault, func(t *testing.T) {
@@ -131,6 +133,7 @@ func TestARestartKeepsTheMomentOfItsPoint(t *testing.T) {
 
 // Only an orderly shutdown has a notice, so each mutant is its own twin under SIGKILL.
 func TestTheNoticeOfAShutdownEndsALoop(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ mutant, fault, notice string }{
 		{"relay-stops-when-postgres-shuts-down", `restart postgres at relay.0/postgres "update outbox" #1 before`, "57P01"},
 		{"relay-stops-in-lame-duck-mode", `restart broker at relay.0/broker "publish" #2 unanswered`, "lame duck"},

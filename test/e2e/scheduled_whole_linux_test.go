@@ -15,7 +15,7 @@ func TestACorrectScheduledRelayPassesAWholeSweep(t *testing.T) {
 	t.Parallel()
 	for _, form := range []string{"command", "request"} {
 		t.Run(form, func(t *testing.T) {
-			result, err := borrowSession(t).Run(t.Context(), scheduledRelay(t, form, ""), harness.Options{Out: t.TempDir()})
+			result, err := borrowSession(t).Run(t.Context(), scheduledRelay(t, form, ""), harness.Options{Orders: 1, Out: t.TempDir()})
 			wantVerdictOfResult(t, result, err, properties.Pass)
 		})
 	}

@@ -37,6 +37,7 @@ func TestEachTrialHasAFreshRedis(t *testing.T) {
 }
 
 func TestALockInRedis(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct{ command, want string }{
 		"it expires":    {"SET row:%d 1 NX EX 600", "no-stall: late"},
 		"it never ends": {"SET row:%d 1 NX", "no-lost-event: lost"},
@@ -91,6 +92,7 @@ func wantNoTraceOfTheSetup(t *testing.T, v triage.Trial, err error) {
 }
 
 func TestTheSetupDoesNotDisturbTheVerdict(t *testing.T) {
+	t.Parallel()
 	for name, text := range map[string]string{
 		"a kill at the start":       withFaults(oneOrder, faultAt(`app.0/postgres "connect" #1 before`, "kill")),
 		"a kill at the first event": killBeforeFirstPublish(),

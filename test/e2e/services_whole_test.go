@@ -13,6 +13,7 @@ import (
 
 // What the setup leaves behind differs by broker: queues, members of a consumer group, or open receives.
 func TestTheSetupOnEachBroker(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []string{"rabbitmq", "kafka", "sqs"} {
 		t.Run(kind, func(t *testing.T) {
 			s, target := sessionOnBroker(t, kind), reference(t)

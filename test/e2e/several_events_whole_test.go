@@ -12,6 +12,7 @@ import (
 
 // If every order has two events, losing one of them is a violation, even in a sweep of one order.
 func TestOneOfTwoEventsIsLost(t *testing.T) {
+	t.Parallel()
 	for name, want := range map[string]properties.Verdict{"relay-marks-by-order": properties.Fail, "relay-doubles-its-pauses": properties.Pass} {
 		t.Run(name, func(t *testing.T) {
 			s := borrowSession(t)

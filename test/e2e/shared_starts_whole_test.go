@@ -45,7 +45,7 @@ func TestSharedStartsKeepTheVerdictOfAQuickRun(t *testing.T) {
 }
 
 func TestASlowSchemaStepAndTheSetupRunOnce(t *testing.T) {
-	t.Parallel()
+	takeTurn(t)
 	target, log := withSetup(t, "app-by-http-computes-at-its-start"), filepath.Join(t.TempDir(), "steps")
 	target.Schema.Run = []string{"sh", "-c", `sleep 2; echo schema >>"$0"`, log}
 	target.Setup = append(target.Setup, targets.SetupStep{Request: targets.Request{Run: []string{"sh", "-c", `echo setup >>"$0"`, log}}})

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -11,13 +10,10 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-func wantPassWithoutFault(t *testing.T, target targets.Target, do faults.Kind) {
+func wantQuickRunPasses(t *testing.T, s *harness.Session, target targets.Target) {
 	t.Helper()
-	others := slices.DeleteFunc(plan.DefaultFaults(), func(k faults.Kind) bool { return k == do })
-	result, err := harness.Run(t.Context(), target, harness.Options{Out: t.TempDir(), Orders: 1, Faults: others})
-	if t.Logf("%v: %+v", others, result.Points); err != nil || result.Verdict != properties.Pass {
-		t.Errorf("%s, %v: %v %+v", result.Verdict, err, result.Why, result.Properties)
-	}
+	result, err := s.Run(t.Context(), target, harness.Options{Out: t.TempDir(), Quick: true})
+	wantVerdictOfResult(t, result, err, properties.Pass)
 }
 
 // onlyCell returns the single cell that a sweep of one order plans for a fault at a point.

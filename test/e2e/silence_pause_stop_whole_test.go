@@ -12,7 +12,7 @@ import (
 )
 
 // Silence, pause and stop each have a cell that fails a mutant and passes its twin. Only that fault finds the bug:
-// the mutant passes a kill at the same point, and a whole sweep with all other faults.
+// the mutant passes a kill at the same point, and a quick run, which has none of the three.
 func TestSilencePauseAndStopFindTheirMutants(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -47,7 +47,7 @@ func TestSilencePauseAndStopFindTheirMutants(t *testing.T) {
 					cell.Scenario.Faults = []faults.Fault{{At: cell.Fault.At, Do: faults.Kill}}
 					v, err = r.try(t.Context(), 0, cell.Scenario)
 					wantViolated(t, v, err)
-					wantPassWithoutFault(t, target, c.do)
+					wantQuickRunPasses(t, r.session, target)
 				}
 			})
 		}

@@ -73,6 +73,7 @@ func TestTheProofOfAStallIsNotGivenUpWhenTheEventComes(t *testing.T) {
 }
 
 func TestProgressOnABacklogExtendsTheReadinessTimeout(t *testing.T) {
+	t.Parallel()
 	const timeout = 3 * time.Second
 	play := func(t *testing.T, relay string, orders int) (triage.Trial, error) {
 		t.Helper()
