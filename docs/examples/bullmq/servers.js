@@ -10,8 +10,8 @@ pool.on("connect", (client) => client.on("error", console.error));
 
 /** @returns {Queue} */
 export function openQueue() {
-  // By default, a job that throws once is never tried again.
-  const defaultJobOptions = { attempts: 1000, backoff: { type: "fixed", delay: 500 } };
+  // By default, a job that throws once is never tried again. A fixed pause would use up these attempts in a long outage.
+  const defaultJobOptions = { attempts: 1000, backoff: { type: "exponential", delay: 500 } };
   return new Queue("invoices", { connection, defaultJobOptions }).on("error", console.error);
 }
 
