@@ -22,7 +22,6 @@ import (
 // webshop returns the folder of a shop with pages, and its usual address.
 func webshop(t *testing.T) (dir, address string) {
 	t.Helper()
-	takeTurn(t)
 	ports, err := proc.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)

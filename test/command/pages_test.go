@@ -79,6 +79,7 @@ const narrowed = `outboxtest() {
 	case "$*" in
 	incidents*--list*|incidents*--from*|incidents*--only*) ;;
 	incidents*) set -- "$@" --only big-ids/32-bit ;;
+	demo*http|demo*smtp) set -- "$@" --only polling,mark-on-any-status,new-id-for-each-retry ;;
 	run*--quick*) set -- "$@" --depth 1 --replays 1 --faults kill ;;
 	run*) set -- "$@" --orders 1 --depth 1 --jobs 1 --replays 1 --faults kill,cut --points 'broker "publish" #1 before' --explore-trials 1 ;;
 	esac

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/goccy/go-yaml"
@@ -36,13 +37,16 @@ faults:
 var (
 	// Other tests execute these commands: testdata/whole/init_python.txtar runs init, make
 	// test-containers runs --clean and containers, and make findings replays the libraries
-	// and the error of Kafka that fails a task of Debezium.
-	executedElsewhere = regexp.MustCompile(`^make | init\b|--clean|--broker container|targets/thirdparty|UNKNOWN_SERVER_ERROR`)
+	// and the error of Kafka that fails a task of Debezium. calls.txtar refuses a consumer's call.
+	executedElsewhere = regexp.MustCompile(`^make | init\b|--clean|--broker container|targets/thirdparty|UNKNOWN_SERVER_ERROR|destinations\.hook`)
 	findsAViolation   = regexp.MustCompile(`save-then-send|mark-before-publish|late-commit`)
+	// Many pages show these commands, and no later command needs their results.
+	usualCommand = regexp.MustCompile(`^outboxtest \w+ outbox.yaml( --quick)? *$`)
 )
 
 // The commands of a page are executed in their order, in a folder with a correct outbox.
 func TestTheCommandsOfThePages(t *testing.T) {
+	var executed sync.Map
 	forEachPage(t, func(t *testing.T, lines []string) {
 		if filepath.Base(t.Name()) == filepath.Base(tutorial) {
 			return // TestTheTutorial executes that page in the folder that it describes
@@ -50,8 +54,8 @@ func TestTheCommandsOfThePages(t *testing.T) {
 		t.Cleanup(limiter.Wait())
 		dir := usersFolder(t)
 		for _, line := range lines {
-			switch {
-			case executedElsewhere.MatchString(line):
+			switch _, isRepeat := executed.LoadOrStore(strings.TrimSpace(line), true); {
+			case executedElsewhere.MatchString(line), isRepeat && usualCommand.MatchString(line):
 			case findsAViolation.MatchString(line):
 				inShell(t, dir, line, statusViolated)
 			default:
