@@ -122,6 +122,28 @@ func TestTheBuiltInIncidentsFitTheReferences(t *testing.T) {
 	checkFile(t, "testdata/cases.txt", text.String())
 }
 
+// The relay's third exchange comes before the first call, and its sixth after it.
+func TestALaterSegmentDoesNotCountAWriteOfTheStart(t *testing.T) {
+	for _, ofStart := range []uint64{3, 6} {
+		target := recordedTarget(t, "polling", func(h []history.Event) {
+			for _, e := range h {
+				switch {
+				case e.Wire == nil || e.Wire.Link != "relay.0/postgres":
+				case e.Wire.Label == "update outbox":
+					e.Wire.N++
+				case e.Wire.Exchange == ofStart:
+					e.Wire.Label, e.Wire.N = "update outbox", 1
+				}
+			}
+		})
+		for isLater, want := range map[bool]int{false: 2, true: 1} {
+			if p, _ := target.Locator.Sites(plan.FirstMark)[0].Point(faults.Before, false, isLater); p.N != want {
+				t.Errorf("exchange %d is a write, later segment %t: the mark is %s, want #%d", ofStart, isLater, p, want)
+			}
+		}
+	}
+}
+
 func TestAnchorsAndRoles(t *testing.T) {
 	whole := recordedTarget(t, "polling")
 	withoutConsumer := recordedTarget(t, "polling", func(h []history.Event) { h[0].Trial.Roles = []string{"app", "relay"} })

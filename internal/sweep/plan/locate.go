@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -156,12 +157,30 @@ func (s Site) Point(m faults.Moment, onAnyReplica, isInLaterSegment bool) (_ fau
 		m = e.ProcessedMoment()
 	}
 	p := e.Point(cmp.Or(m, s.moment), onAnyReplica)
-	for _, earlier := range s.run.exchanges {
-		if isInLaterSegment && earlier.IsCountedBy(*p) && earlier.DoneIndex < s.run.firstCallIndex() {
-			p.N = max(1, p.N-1)
-		}
+	if isInLaterSegment {
+		p.N = s.numberAfterStart(*p)
 	}
 	return *p, slices.Contains(e.Moments(), p.Moment)
+}
+
+// numberAfterStart returns the point's number without the exchanges of the target's start. On a slow machine these may follow the
+// first call, so the later calls show how many one order can have.
+func (s Site) numberAfterStart(p faults.Point) int {
+	view := s.run.traffic.View
+	countEarlierCalls := func(e *history.Exchange) int {
+		return sort.Search(len(view.Calls), func(i int) bool { return view.IndexOf(view.Calls[i]) > e.DoneIndex })
+	}
+	countAfterCall := make([]int, max(3, len(view.Calls)+1))
+	for _, e := range s.run.exchanges {
+		if e.IsCountedBy(p) {
+			countAfterCall[countEarlierCalls(e)]++
+		}
+	}
+	n := max(1, p.N-countAfterCall[0])
+	if most := slices.Max(countAfterCall[2:]); most > 0 && countEarlierCalls(s.exchange) == 1 {
+		return min(n, most)
+	}
+	return n
 }
 
 // ForRefusal returns the site at which the error can fail the site's transaction. That is the transaction's last write if
