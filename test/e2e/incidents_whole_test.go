@@ -38,10 +38,16 @@ func incidentsFor(reference, broker string) []string {
 	switch reference {
 	case "polling":
 		if broker != string(brokers.NATS) {
-			return []string{"broker-restart", "long-outage", "poison", "downtime"} // [TestTheBrokersErrors] has the errors
+			return []string{"broker-restart", "long-outage", "downtime"} // [TestTheBrokersErrors] has the errors and a poison order
 		}
-	case "polling-own-queue", "polling-batches", "polling-transactions", "polling-in-order", "shop":
-		return []string{"errors", "broker-restart", "poison"}
+	case "polling-own-queue":
+		return []string{"broker-restart"}
+	case "polling-batches":
+		return []string{"errors", "poison"}
+	case "polling-transactions":
+		return []string{"broker-restart", "poison"}
+	case "polling-in-order", "shop":
+		return []string{"poison"}
 	case "cdc-orders":
 		return []string{"failover", "poison"}
 	}

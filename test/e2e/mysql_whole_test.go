@@ -22,9 +22,11 @@ func TestTheReferencesPassOnMariaDB(t *testing.T) {
 	})
 }
 
-// The mutants for particular brokers are left out, because their bugs do not touch the database.
+// Each hop has a mutant. A bug that lies only in a publish does not depend on the database.
 func TestTheMutantsFailOnMariaDB(t *testing.T) {
-	wantMutantsFail(t, databases.MariaDB, func(b builtin.Builtin) bool { return b.Brokers == nil || b.Target.Handlers != nil })
+	wantMutantsFail(t, databases.MariaDB, "save-then-send", "send-inside-transaction", "mark-before-publish", "last-id-cursor",
+		"dedupe-on-broker-id", "effect-outside-dedupe-transaction", "alarm-on-new-rows", "check-without-lock", "event-for-each-retry",
+		"cancel-without-event", "mark-before-handlers", "handle-before-commit", "effect-outside-mark")
 }
 
 // Only the part mysql of .ci/whole runs the tests whose names end with OnMySQL.
@@ -34,9 +36,7 @@ func TestTheReferencesPassOnMySQL(t *testing.T) {
 
 // MySQL differs from MariaDB in its errors, its binary log and its views of locks and transactions. These mutants depend on them.
 func TestTheMutantsFailOnMySQL(t *testing.T) {
-	wantMutantsFail(t, databases.MySQL, func(b builtin.Builtin) bool {
-		return b.Databases() != nil || slices.Contains([]string{"send-inside-transaction", "mark-before-publish", "last-id-cursor", "check-without-lock", "alarm-on-count"}, b.Name)
-	})
+	wantMutantsFail(t, databases.MySQL, "send-inside-transaction", "mark-before-publish", "last-id-cursor", "check-without-lock", "alarm-on-count")
 }
 
 func wantReferencesPass(t *testing.T, kind databases.Kind, optionsByName map[string]harness.Options) {
@@ -50,11 +50,13 @@ func wantReferencesPass(t *testing.T, kind databases.Kind, optionsByName map[str
 	})
 }
 
-func wantMutantsFail(t *testing.T, kind databases.Kind, isWanted func(builtin.Builtin) bool) {
+// wantMutantsFail runs the mutants that exist only for MySQL and MariaDB, and the further ones.
+func wantMutantsFail(t *testing.T, kind databases.Kind, further ...string) {
 	takeTurn(t)
 	s := openOnDatabase(t, kind, serverFolder(t, kind), 2)
 	for _, b := range builtin.All() {
-		if b.ExpectedViolation == "" || !b.SupportsDatabase(kind) || !isWanted(b) {
+		isWanted := b.Databases() != nil || slices.Contains(further, b.Name)
+		if b.ExpectedViolation == "" || !b.SupportsDatabase(kind) || !isWanted {
 			continue
 		}
 		t.Run(b.Name, func(t *testing.T) {
