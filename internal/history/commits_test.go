@@ -53,6 +53,25 @@ func TestAConsumerMayCommitAnOrderBeforeTheAppDoes(t *testing.T) {
 	}
 }
 
+// Both of the consumer's requests are open at the first commit. At the second, only the later one and the relay's are.
+func TestTwoCommitsOfOneProgramThatOverlapKeepTheirRequests(t *testing.T) {
+	var h []Event
+	links := []string{"consumer.0/postgres", "consumer.0/postgres", "relay.0/postgres"}
+	labels := []string{"insert effects", "insert effects", "insert positions"}
+	for _, w := range []Wire{{What: WireRequest, Exchange: 1}, {What: WireReply, Exchange: 1, Ended: EndedCommit}} {
+		for i, link := range links {
+			w.Link, w.Conn, w.Label = link, i+1, labels[i]
+			h = append(h, Event{Seq: len(h) + 1, At: time.Duration(10 * len(h)), Kind: KindWire, Wire: new(w)})
+		}
+	}
+	for table, wantConn := range map[string]int{"effects": 2, "positions": 3} {
+		commits := []Commit{{At: 25, Others: []Changed{{Table: "effects", Kind: ChangeInsert}}}, {At: 35, Others: []Changed{{Table: table, Kind: ChangeInsert}}}}
+		if got := NewView(h).MatchCommitsToExchanges(commits)[1].CommittedBy.Conn; got != wantConn {
+			t.Errorf("the second commit, in %s, is by the connection %d, want %d", table, got, wantConn)
+		}
+	}
+}
+
 func TestARequestWithSeveralStatementsKeepsItsCommit(t *testing.T) {
 	for _, ofApp := range []string{"insert orders", "begin; insert orders; insert outbox; commit"} {
 		var h []Event

@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // Transaction is a commit in the Postgres WAL, and the exchange during which it happened.
@@ -24,6 +25,7 @@ type Transaction struct {
 //   - The first commit that names an order comes from the app.
 //   - An exchange whose answer reports a commit is preferred, but only for one commit.
 //   - Such an exchange is also preferred if its connection sent statements for the commit's changes.
+//   - Among the commits of one program, the first answer is preferred.
 //   - A request that is usually in flight during a commit is preferred to a poll, which is in flight only by chance.
 //   - Among pipelined requests, the last request is preferred.
 func (v *View) MatchCommitsToExchanges(commits []Commit) []Transaction {
@@ -93,6 +95,7 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.reportsCommit() && !usedRequests[x.Request] })
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.Answer != nil })
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.reportsCommit() && c.mayComeFrom(sentLabels[x.Conn]) })
+		candidates = preferFirstAnswered(candidates)
 		t, best := Transaction{c, noExchange}, 0.0
 		for _, x := range candidates {
 			if share := float64(overlapping[x.roleAndLabel()]) / float64(total[x.roleAndLabel()]); share >= best {
@@ -102,6 +105,17 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 		list, usedRequests[t.CommittedBy.Request] = append(list, t), true
 	}
 	return list
+}
+
+// preferFirstAnswered decides between the connections of one program that commit at once. The request with the later answer may be
+// the only one that fits the next commit, which would otherwise go to another program.
+func preferFirstAnswered(candidates Exchanges) []*Exchange {
+	return lists.Keep(candidates, func(x *Exchange) bool {
+		return !x.reportsCommit() || !candidates.Any(func(other *Exchange) bool {
+			isRival := other.reportsCommit() && other.Conn != x.Conn && other.Program() == x.Program()
+			return isRival && other.Answer.At < x.Answer.At
+		})
+	})
 }
 
 // preferOwnStatements decides between a guest and its host, whose pooled connections have sent the same statements.
