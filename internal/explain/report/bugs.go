@@ -102,12 +102,15 @@ func (f Finding) sighting() orderSighting {
 
 // MayShareRoot reports whether [Bugs] could group two violations, of which only the sighting and the order are known yet.
 func MayShareRoot(a, b Violation) bool {
-	return orderSighting{a.Sighting, a.Order}.sharesCauseWith(orderSighting{b.Sighting, b.Order})
+	if a.Sighting.Cause == "" && a.Sighting.Outcome != b.Sighting.Outcome { // without a cause, only the symptom tells bugs apart
+		return false
+	}
+	return orderSighting{a.Sighting, a.Order}.sharesCauseWith(orderSighting{b.Sighting, b.Order}) && !a.Sighting.hitsOtherCodeThan(b.Sighting)
 }
 
 func (s orderSighting) sharesCauseWith(other orderSighting) bool {
 	isInOtherRequest := slices.Contains(causesInRequests(), s.Cause) && operationOf(s.order) != operationOf(other.order)
-	return areRelatedCauses(s.Cause, other.Cause) && !isInOtherRequest && !s.hitsOtherCodeThan(other.Sighting)
+	return areRelatedCauses(s.Cause, other.Cause) && !isInOtherRequest
 }
 
 // sharesRootWith reports whether the two violations look alike, and nothing shows that they lie in different code.

@@ -103,3 +103,12 @@ func TestTheCausesThatGroupBugsExist(t *testing.T) {
 		}
 	}
 }
+
+func TestAStallWithoutACauseDoesNotStandForALoss(t *testing.T) {
+	loss := Violation{Sighting: Sighting{Fault: killOfRelay, Outcome: properties.Lost}}
+	for outcome, want := range map[properties.Delivery]bool{properties.Lost: true, properties.Stalled: false} {
+		if got := MayShareRoot(Violation{Sighting: Sighting{Fault: killOfRelay, Outcome: outcome}}, loss); got != want {
+			t.Errorf("an event that is %s may share the root of a loss: %t, want %t", outcome, got, want)
+		}
+	}
+}
