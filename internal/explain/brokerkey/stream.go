@@ -10,9 +10,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// generatedPrefix begins the name and the subject of the stream that a trial has if the manifest names none.
-const generatedPrefix = "outboxtest_"
-
 // fitStream fits the stream and the subjects of NATS.
 func (f *fitter) fitStream() {
 	b := &f.Broker
@@ -45,7 +42,7 @@ func (f *fitter) fitStream() {
 	}
 	listed := slices.Clone(b.Topics)
 	for _, u := range slices.Concat(events, missing.ofKind(frame.Subject)) {
-		if brokers.MatchesSubject(listed, u.Name) || strings.HasPrefix(u.Name, generatedPrefix) || brokers.Of(b.Kind).CheckTopic(u.Name) != nil {
+		if brokers.MatchesSubject(listed, u.Name) || strings.HasPrefix(u.Name, brokers.GeneratedPrefix) || brokers.Of(b.Kind).CheckTopic(u.Name) != nil {
 			continue
 		}
 		if pattern := withoutIDs(u.Name); !brokers.MatchesSubject(b.Topics, pattern) {
@@ -64,7 +61,7 @@ func (f *fitter) fitStream() {
 // be the stream in the manifest, or else the first one.
 func (f *fitter) findOwnStream(events Uses) (Use, bool) {
 	streams := f.uses.with(frame.Declared).where(func(u Use) bool {
-		return u.Name != f.Broker.ExistingStream && !strings.HasPrefix(u.Name, generatedPrefix)
+		return u.Name != f.Broker.ExistingStream && !strings.HasPrefix(u.Name, brokers.GeneratedPrefix)
 	})
 	if len(events) > 0 {
 		streams = streams.where(func(s Use) bool {

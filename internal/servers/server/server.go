@@ -16,11 +16,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/host/logcause"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
 const (
 	// NamePrefix is the prefix of the name of everything that the harness creates on a server.
-	NamePrefix = "outboxtest_"
+	NamePrefix = brokers.GeneratedPrefix
 	// ClientName is the name that the harness's own connections give to a server.
 	ClientName = "outboxtest"
 	// User is the only user of a managed server.

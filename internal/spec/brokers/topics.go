@@ -18,3 +18,6 @@ func MatchesName(patterns []string, name string) bool {
 		return err == nil && matches
 	})
 }
+
+// GeneratedPrefix begins the names that a trial gives to its topics, queues and streams. The next trial has other names.
+const GeneratedPrefix = "outboxtest_"

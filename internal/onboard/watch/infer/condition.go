@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
@@ -51,11 +52,11 @@ func findCondition(events []event, others []Message) Key {
 		return []bool{f.Rule == "topic", f.Rule == "key", kindNamePattern.MatchString(f.Name), strings.HasPrefix(f.Rule, "body:")}
 	}
 	if f, ok := best(lists.Keep(constantFields(events), func(f fieldrule.Field) bool {
-		return all(others, func(m Message) bool { return find(f.Rule, m) != f.Value })
+		return !strings.Contains(f.Value, brokers.GeneratedPrefix) && all(others, func(m Message) bool { return find(f.Rule, m) != f.Value })
 	}), likeliest); ok {
 		return Key{comparison(f, "=="), why}
 	}
-	// The events are of several kinds, so the condition names the topics of the other messages.
+	// The events are of several kinds, or have the topic of this one trial. So the condition names the topics of the other messages.
 	var conditions []string
 	for _, m := range others {
 		if slices.ContainsFunc(events, func(e event) bool { return e.Topic == m.Topic }) {

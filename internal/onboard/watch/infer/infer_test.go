@@ -178,6 +178,15 @@ func TestTheEventIDIsTheValueThatStaysTheSame(t *testing.T) {
 	}
 }
 
+func TestTheConditionHoldsInATrialWithAnotherTopic(t *testing.T) {
+	for topic, want := range map[string]string{"shop": "topic == shop", "outboxtest_a1_2.events": "topic != heartbeats"} {
+		messages := []string{topic + `||Event-Id=EVENT|{"order":"TOKEN"}`, `heartbeats|||{"host":"a"}`}
+		if got := (service{changes: usualChanges(), messages: messages}).watch().Infer(false).When; got.Value != want {
+			t.Errorf("on %s, event.when is %+v, want %q", topic, got, want)
+		}
+	}
+}
+
 func TestTheConditionLeavesOutWhatTheRulesCannotRead(t *testing.T) {
 	const placed = `shop||Event-Id=EVENT|{"order":"TOKEN","type":"Order placed"}`
 	for other, want := range map[string]string{
