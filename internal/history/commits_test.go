@@ -72,6 +72,22 @@ func TestTwoCommitsOfOneProgramThatOverlapKeepTheirRequests(t *testing.T) {
 	}
 }
 
+func TestAProgramThatCommitsTheSameStatementsAtOnceIsARival(t *testing.T) {
+	for ofRelay, wantRivals := range map[string]int{"insert effects": 1, "insert positions": 0} {
+		var h []Event
+		for _, w := range []Wire{{What: WireRequest, Exchange: 1}, {What: WireReply, Exchange: 1, Ended: EndedCommit}} {
+			for i, link := range []string{"consumer.0/postgres", "relay.0/postgres"} {
+				w.Link, w.Conn, w.Label = link, i+1, []string{"insert effects", ofRelay}[i]
+				h = append(h, Event{Seq: len(h) + 1, At: time.Duration(10 * len(h)), Kind: KindWire, Wire: new(w)})
+			}
+		}
+		commits := []Commit{{At: 15, Others: []Changed{{Table: "effects", Kind: ChangeInsert}}}}
+		if got := NewView(h).MatchCommitsToExchanges(commits)[0].Rivals; len(got) != wantRivals {
+			t.Errorf("beside %q, the rivals are %v, want %d", ofRelay, got, wantRivals)
+		}
+	}
+}
+
 func TestARequestWithSeveralStatementsKeepsItsCommit(t *testing.T) {
 	for _, ofApp := range []string{"insert orders", "begin; insert orders; insert outbox; commit"} {
 		var h []Event

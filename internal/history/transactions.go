@@ -15,6 +15,8 @@ type Transaction struct {
 	Commit
 	// CommittedBy is the exchange that caused the commit. It is empty, but not nil, if the commit bypassed the proxies.
 	CommittedBy *Exchange
+	// Rivals are the other programs that were committing at that moment, on connections that send the same statements.
+	Rivals []faults.Role
 }
 
 // MatchCommitsToExchanges finds, for each commit, the exchange during which it happened.
@@ -79,13 +81,13 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 				hasNewOrder, knownOrders[order] = hasNewOrder || !knownOrders[order], true
 			}
 		}
+		fits := func(x *Exchange) bool { return x.reportsCommit() && c.mayAllComeFrom(sentLabels[x.Conn]) }
+		fitting := lists.Keep(inFlight[i], fits)
 		// A request without an answer stays in flight for ever, but it can commit only once.
 		candidates := slices.DeleteFunc(inFlight[i], func(x *Exchange) bool { return x.Answer == nil && usedRequests[x.Request] })
 		candidates = preferOwnStatements(candidates, c, usedRequests)
 		// A consumer commits before the app does if the app publishes before its commit.
-		candidates = preferMatching(candidates, func(x *Exchange) bool {
-			return x.reportsCommit() && !usedRequests[x.Request] && !slices.ContainsFunc(c.changes(), func(r Changed) bool { return !sentLabels[x.Conn][r.Kind+" "+r.TableInSQL()] })
-		})
+		candidates = preferMatching(candidates, func(x *Exchange) bool { return fits(x) && !usedRequests[x.Request] })
 		// A cut may take the answer away, while another role's poll has one.
 		candidates = preferMatching(candidates, func(x *Exchange) bool {
 			mayCommit := x.Answer == nil || x.reportsCommit() && !usedRequests[x.Request]
@@ -96,15 +98,25 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.Answer != nil })
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.reportsCommit() && c.mayComeFrom(sentLabels[x.Conn]) })
 		candidates = preferFirstAnswered(candidates)
-		t, best := Transaction{c, noExchange}, 0.0
+		t, best := Transaction{Commit: c, CommittedBy: noExchange}, 0.0
 		for _, x := range candidates {
 			if share := float64(overlapping[x.roleAndLabel()]) / float64(total[x.roleAndLabel()]); share >= best {
 				t.CommittedBy, best = x, share
 			}
 		}
+		t.Rivals = programsBeside(t.CommittedBy, fitting)
 		list, usedRequests[t.CommittedBy.Request] = append(list, t), true
 	}
 	return list
+}
+
+func programsBeside(chosen *Exchange, exchanges []*Exchange) (programs []faults.Role) {
+	for _, x := range exchanges {
+		if x.Program() != chosen.Program() {
+			programs = append(programs, x.Program())
+		}
+	}
+	return programs
 }
 
 // preferFirstAnswered decides between the connections of one program that commit at once. The request with the later answer may be
@@ -139,6 +151,11 @@ func (c Commit) mayComeFrom(labels map[string]bool) bool {
 	return slices.ContainsFunc(c.changes(), func(r Changed) bool {
 		return labels[r.Kind+" "+r.TableInSQL()] || r.Kind == ChangeUpdate && labels[ChangeInsert+" "+r.TableInSQL()]
 	})
+}
+
+// mayAllComeFrom reports whether the labels have a statement for each change of the commit.
+func (c Commit) mayAllComeFrom(labels map[string]bool) bool {
+	return !slices.ContainsFunc(c.changes(), func(r Changed) bool { return !labels[r.Kind+" "+r.TableInSQL()] })
 }
 
 // Changes returns all rows that the transaction changed, whether they name an order or not.

@@ -12,14 +12,38 @@ import (
 // unless the row holds a value that the footprint names.
 func CountOfGuest(r Record, f manifest.Footprint) []Outcome {
 	outcomes := Count(r, f)
-	r.Commits = slices.Clone(r.Commits)
-	for i, c := range r.Commits {
-		r.Commits[i].IsOwn = c.IsOwn || c.IsOfHost && !c.Inserts(r.OrderTable)
-	}
-	for i, wide := range Count(r, f) {
+	for i, wide := range Count(r.withOwnCommits(func(c Commit) bool { return c.IsOwn || c.IsOfHost && !c.Inserts(r.OrderTable) }), f) {
 		outcomes[i] = outcomes[i].asFarAsConfirmedBy(wide)
 	}
 	return outcomes
+}
+
+// CountAmongRivals is [Count], but calls an effect missing or repeated only if it is so whoever has made the contested commits.
+func CountAmongRivals(r Record, f manifest.Footprint) []Outcome {
+	outcomes := Count(r, f)
+	if !slices.ContainsFunc(r.Commits, func(c Commit) bool { return c.IsContested }) {
+		return outcomes
+	}
+	most := Count(r.withOwnCommits(func(c Commit) bool { return c.IsOwn || c.IsContested }), f)
+	least := Count(r.withOwnCommits(func(c Commit) bool { return c.IsOwn && !c.IsContested }), f)
+	for i, o := range outcomes {
+		wrong := slices.Concat(o.Missing, o.Repeated)
+		isCertain := func(e manifest.Effect) bool {
+			return slices.Contains(most[i].Missing, e) || slices.Contains(least[i].Repeated, e)
+		}
+		if len(wrong) > 0 && !slices.ContainsFunc(wrong, isCertain) {
+			outcomes[i] = Outcome{EventID: o.EventID, Times: 1, Unattributed: wrong, Unkeyed: o.Unkeyed}
+		}
+	}
+	return outcomes
+}
+
+func (r Record) withOwnCommits(isOwn func(Commit) bool) Record {
+	r.Commits = slices.Clone(r.Commits)
+	for i, c := range r.Commits {
+		r.Commits[i].IsOwn = isOwn(c)
+	}
+	return r
 }
 
 func (o Outcome) asFarAsConfirmedBy(wide Outcome) Outcome {

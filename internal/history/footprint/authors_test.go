@@ -39,3 +39,27 @@ func TestAGuestIsNotJudgedByAGuessAboutACommitsAuthor(t *testing.T) {
 		}
 	}
 }
+
+func TestAContestedCommitProvesNoWrongCount(t *testing.T) {
+	const invoice = "insert invoices ref=o1"
+	effect, err := manifest.ParseEffect("insert invoices")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		commits             []string // the last one is contested
+		times, unattributed int
+	}{
+		"once":           {[]string{invoice, "app " + invoice}, 1, 0},
+		"perhaps never":  {[]string{"app " + invoice}, 1, 1},
+		"never":          {[]string{"app insert audit ref=o1"}, 0, 0},
+		"perhaps twice":  {[]string{invoice, invoice}, 1, 1},
+		"at least twice": {[]string{invoice, invoice, "app " + invoice}, 2, 0},
+	} {
+		r := recordOf(append([]string{"get 1"}, c.commits...)...)
+		r.Commits[len(r.Commits)-1].IsContested = true
+		if o := CountAmongRivals(r, manifest.Footprint{"": {effect}})[0]; o.Times != c.times || len(o.Unattributed) != c.unattributed {
+			t.Errorf("%s: the outcome is %+v", name, o)
+		}
+	}
+}

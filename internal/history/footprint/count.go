@@ -18,7 +18,7 @@ type Outcome struct {
 	Missing, Repeated []manifest.Effect
 	// Doubtful are those that it lacks, unless a commit that names no event has served several events at once.
 	Doubtful []manifest.Effect
-	// Unattributed are those whose count depends on which part of a process has made a commit. Only [CountOfGuest] finds them.
+	// Unattributed are those whose count depends on who has made a commit. Only [CountOfGuest] and [CountAmongRivals] find them.
 	Unattributed []manifest.Effect
 	// Unkeyed are the calls that it has had again, in a way that the receiver cannot recognize.
 	Unkeyed []manifest.Effect

@@ -60,6 +60,8 @@ type Commit struct {
 	IsOwn bool
 	// IsOfHost means that the consumer shares its process, and that this process may have made the commit.
 	IsOfHost bool
+	// IsContested means that the traffic fits both the consumer and another program, so that IsOwn is a guess.
+	IsContested bool
 	// Changes are results of [outboxrow.Change.In].
 	Changes []outboxrow.Change
 

@@ -185,7 +185,7 @@ func (r *Reader) effectOf(c *ConsumerFootprint, o footprint.Outcome) history.Eff
 		}
 	}
 	if len(o.Unattributed) > 0 && r.isFinalReading() {
-		r.Recorder.AddProblem(fmt.Sprintf("the traffic does not show whether %s or the rest of its process has committed %q: write state or applied in place of effects", c.Program, o.Unattributed[0]))
+		r.Recorder.AddProblem(fmt.Sprintf("the traffic does not show whether %s or other code has committed %q: write state or applied in place of effects", c.Program, o.Unattributed[0]))
 	}
 	switch {
 	case o.Times+len(o.Missing) == 0: // the rules would call the effect lost
@@ -221,9 +221,13 @@ func (r *Reader) isFinalReading() bool { return r.finalEvents != nil }
 func (r *Reader) outcomesOf(ctx context.Context, c *ConsumerFootprint) ([]footprint.Outcome, error) {
 	r.readDeliveries()
 	isRead, err := r.readCommitsIfDue(ctx, c, len(r.deliveries.byProgram[c.Program]), r.deliveries.activityByProgram[r.Recorder.Guests.ProcessOf(c.Program)])
-	if isRead && r.Recorder.Guests.ProcessOf(c.Program) != c.Program {
+	switch {
+	case !isRead:
+	case r.Recorder.Guests.ProcessOf(c.Program) != c.Program:
 		c.outcomes = footprint.CountOfGuest(r.recordOf(c), c.Footprint)
-	} else if isRead {
+	case r.isFinalReading(): // before it, a rival's commit must not end the wait for the consumer's own
+		c.outcomes = footprint.CountAmongRivals(r.recordOf(c), c.Footprint)
+	default:
 		c.outcomes = footprint.Count(r.recordOf(c), c.Footprint)
 	}
 	return c.outcomes, err
@@ -308,6 +312,7 @@ func (r *Reader) findOwnCommits(c *ConsumerFootprint, decoded []database.Commit)
 	case r.isFinalReading(), slices.ContainsFunc(c.commits, c.mayBeUnmatchedEffect):
 		for i, tx := range r.Commits.MatchToExchanges(history.NewView(r.Recorder.History()), decoded) {
 			c.commits[i].IsOwn = tx.CommittedBy.Program() == c.Program
+			c.commits[i].IsContested = c.commits[i].IsOwn && len(tx.Rivals) > 0 || slices.Contains(tx.Rivals, c.Program)
 			c.commits[i].IsOfHost = tx.CommittedBy.Process() == r.Recorder.Guests.ProcessOf(c.Program)
 		}
 	}
