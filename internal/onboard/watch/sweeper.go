@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -85,7 +86,7 @@ func (in *Init) showsSweeper(with, without *Findings) bool {
 	if !in.doesPublisherHostSweepers() {
 		polls, oldPolls, takesMessages = with.idleStatementsOfApp, without.idleStatementsOfApp, with.hasAppReceived != without.hasAppReceived
 	}
-	newPolls := slices.DeleteFunc(slices.Clone(polls), func(poll uint32) bool { return slices.Contains(oldPolls, poll) })
+	newPolls := lists.Keep(polls, func(poll uint32) bool { return !slices.Contains(oldPolls, poll) })
 	// A process that makes the relay's own poll is its scheduler.
 	if slices.ContainsFunc(newPolls, func(poll uint32) bool { return slices.Contains(without.publisherPolls, poll) }) {
 		return false

@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
 
@@ -45,8 +46,8 @@ func hasUnexplainedID(f *facts.Facts, order string) bool {
 // countRowsOfOnlyWrite returns 0 unless a single transaction has put events of the order into the outbox.
 func countRowsOfOnlyWrite(f *facts.Facts, order string) (rows int) {
 	for _, tx := range f.Commits.ThatName(order) {
-		inOutbox := slices.DeleteFunc(slices.Clone(tx.Rows), func(r history.Changed) bool {
-			return !f.Outbox.HoldsEvents(r.Table) || !slices.Contains(r.Orders, order)
+		inOutbox := lists.Keep(tx.Rows, func(r history.Changed) bool {
+			return f.Outbox.HoldsEvents(r.Table) && slices.Contains(r.Orders, order)
 		})
 		mayReplaceEvent := len(inOutbox) > 0 && len(inOutbox) < len(tx.Changes()) && tx.CommittedBy.Role() != faults.Relay
 		if !mayReplaceEvent && !slices.ContainsFunc(inOutbox, history.Changed.Adds) {
