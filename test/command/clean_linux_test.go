@@ -11,12 +11,13 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // What a run leaves on this machine that was killed together with its guard is removed
 // by doctor --clean, with an engine for containers or without; a living run it leaves alone.
 func TestCleanAfterTheDead(t *testing.T) {
-	needsServers(t)
+	turns.NeedServers(t)
 	// A folder for temporary files of its own: nobody else cleans up in it.
 	temporary, err := os.MkdirTemp(stack.TempDir(), "clean-")
 	if err != nil {

@@ -7,11 +7,13 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // The reference is named first, and is what a demonstration ends with: its sweep takes minutes.
 func TestAMutantIsCaughtBeforeTheReferenceBegins(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // shopWithoutRelay never publishes, so init keeps watching it. It also leaves a process in a session of its own.
@@ -74,7 +76,7 @@ func holdOtherNamespaces(t *testing.T, processes map[int]string) (names []string
 }
 
 func TestNothingIsLeftAfterInitIsKilled(t *testing.T) {
-	needsServers(t)
+	turns.NeedServers(t)
 	for name, flags := range map[string][]string{"isolated": nil, "not isolated": {"--no-isolate"}} {
 		t.Run(name, func(t *testing.T) {
 			cmd, mark := startInitUntil(t, "waiting for the orders' events", 8080, flags...)
@@ -108,7 +110,7 @@ func TestNothingIsLeftAfterInitIsKilled(t *testing.T) {
 }
 
 func TestInitNamesTheOtherPortWhileItWaits(t *testing.T) {
-	needsServers(t)
+	turns.NeedServers(t)
 	cmd, mark := startInitUntil(t, "listens on port 8080, but not yet on 9090", 9090, "--env", "PORT=8080")
 	if err := cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // interruption is a signal to a run in the middle of its trials. What the run has found until
@@ -26,7 +27,7 @@ type interruption struct {
 }
 
 func TestCtrlCAfterAViolation(t *testing.T) {
-	needsServers(t)
+	turns.NeedServers(t)
 	const scenario = ".outboxtest/failures/save-then-send-no-lost-event-1.yaml"
 	interruption{os.Interrupt, []string{"save-then-send", "--jobs", "2", "--replays", "1000"}, scenario, properties.Fail, "replay: outboxtest replay " + scenario}.test(t)
 }

@@ -9,11 +9,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // The examples run on the real libraries and their workers, with the manifests that init writes.
 func TestJobQueuesOnRedis(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	const manage = ".venv/bin/python manage.py "
 	for _, c := range []struct{ example, install, schema, app, relay, worker string }{
 		{"bullmq", "npm install --no-audit --no-fund --ignore-scripts", "schema.sql", "node app.js", "node relay.js", "node worker.js"},
@@ -49,7 +51,7 @@ func TestJobQueuesOnRedis(t *testing.T) {
 
 // Each library packs and acknowledges its jobs in another way, and init is told nothing about that.
 func TestJobQueuesAfterAKilledWorker(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	dir := installedCopy(t, "testdata/jobqueues", "python3 -m venv .venv && .venv/bin/pip install -r requirements.txt")
 	for _, c := range []struct{ name, module, relay, worker, orderRule, cause string }{
 		{"rq", "on_rq", "app", ".venv/bin/rq worker", "body:$._uuid1", "(dead-lettered)"},

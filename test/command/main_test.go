@@ -86,33 +86,15 @@ func (m withCommands) replace(dir string) error {
 	return nil
 }
 
-// needsServers skips a test that starts PostgreSQL or a broker when go test has -short.
-func needsServers(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("needs a server")
-	}
-}
-
-var limiter = turns.NewLimiter()
-
-// takeTurn is t.Parallel for a test that starts servers.
-func takeTurn(t *testing.T) {
-	t.Helper()
-	needsServers(t)
-	t.Parallel()
-	t.Cleanup(limiter.Wait())
-}
-
 func TestScripts(t *testing.T) { runScripts(t, "testdata") }
 
 func TestSmokeScripts(t *testing.T) {
-	needsServers(t)
+	turns.NeedServers(t)
 	runScripts(t, "testdata/smoke")
 }
 
 func TestScriptsWithServers(t *testing.T) {
-	needsServers(t)
+	turns.NeedServers(t)
 	runScripts(t, "testdata/servers")
 }
 
@@ -140,7 +122,9 @@ func runScripts(t *testing.T, dir string) {
 			"exits": exits,
 		},
 		Setup: func(e *testscript.Env) error {
-			e.Defer(limiter.Wait())
+			if dir != "testdata" { // those scripts start no server
+				e.Defer(turns.Wait())
+			}
 			e.Setenv("HISTORIES", histories)
 			e.Setenv("SHOP", correctShop)
 			e.Setenv("CAFE", filepath.Join(testdata, "cafe"))

@@ -21,6 +21,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/trial/roles"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // withGrandchildren is an outbox whose roles leave processes behind that are in
@@ -43,7 +44,7 @@ type ending struct {
 }
 
 func TestNothingIsLeftAfterASignal(t *testing.T) {
-	needsServers(t)
+	turns.NeedServers(t)
 	checkNothingIsLeft(t,
 		ending{"kill -9", []string{"--sweep=false", "--explore", "10m"}, syscall.SIGKILL, -1},
 		ending{"Ctrl-C", []string{"--sweep=false", "--explore", "10m"}, syscall.SIGINT, statusInterrupted})

@@ -15,6 +15,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 const pagesManifest = `name: my-outbox
@@ -51,7 +52,7 @@ func TestTheCommandsOfThePages(t *testing.T) {
 		if filepath.Base(t.Name()) == filepath.Base(tutorial) {
 			return // TestTheTutorial executes that page in the folder that it describes
 		}
-		t.Cleanup(limiter.Wait())
+		t.Cleanup(turns.Wait())
 		dir := usersFolder(t)
 		for _, line := range lines {
 			switch _, isRepeat := executed.LoadOrStore(strings.TrimSpace(line), true); {
@@ -67,7 +68,7 @@ func TestTheCommandsOfThePages(t *testing.T) {
 
 // Four pods and the joining job come to the cells and the verdict of one whole run.
 func TestTheJobsForKubernetes(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	dir := usersFolder(t)
 	for _, name := range []string{"shards", "join"} {
 		var job struct {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // exitsWith runs the command in dir, and returns its exit status and what it printed.
@@ -30,7 +32,7 @@ func exitsWith(t *testing.T, dir string, args ...string) (status int, stdout str
 // A healthy target whose budget ends in the middle of the sweep passes with --partial-ok, and
 // is unknown without it. A budget that ends before the sweep is unknown with it, too.
 func TestPartialOK(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	dir := t.TempDir()
 	run := func(budget time.Duration) (int, string) {
 		return exitsWith(t, dir, "run", "polling", "--orders", "1", "--budget", budget.String(), "--partial-ok")

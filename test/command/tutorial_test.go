@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 const (
@@ -22,7 +24,7 @@ var (
 
 // The test does what the tutorial says: it types the commands of each console block, and applies each diff.
 func TestTheTutorial(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	reader := shell{dir: filepath.Join(t.TempDir(), "outboxtest")}
 	if err := os.CopyFS(filepath.Join(reader.dir, "docs/examples/shop"), os.DirFS(exampleShop)); err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 const (
@@ -149,7 +150,7 @@ func TestTheDoctorReadsTheAlarm(t *testing.T) {
 		"sql: SELECT nothing FROM outbox": diagnosis.Wrong, "metric: outbox_age, above: 1, absent: fires": diagnosis.Wrong, "health: /missing": diagnosis.Wrong,
 	} {
 		t.Run(rule, func(t *testing.T) {
-			needsServers(t)
+			turns.NeedServers(t)
 			e, err := openUntilCleanup(t, session.Options{}).Examine(t.Context(), alarmed(t, rule), harness.Options{Out: t.TempDir()}, nil)
 			if err != nil || !slices.ContainsFunc(e.Steps, func(s diagnosis.Step) bool { return s.Name == diagnosis.Alarm && s.State == want }) {
 				t.Errorf("the step alarm is not %s in %+v: %v", want, e.Steps, err)
@@ -162,7 +163,7 @@ func TestTheAlarmThatTheDoctorProposesSeesAClaimedRow(t *testing.T) {
 	t.Parallel()
 	var proposed string
 	t.Run("examine", func(t *testing.T) {
-		needsServers(t)
+		turns.NeedServers(t)
 		target := alarmed(t, alarmOnAge)
 		target.Alarm, target.Pending = nil, "SELECT count(*) FROM outbox WHERE status IN ('new', 'claimed')"
 		e, err := openUntilCleanup(t, session.Options{}).Examine(t.Context(), target, harness.Options{Out: t.TempDir()}, nil)

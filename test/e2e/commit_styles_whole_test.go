@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // The doctor does not mistake an audit table for the outbox, whether or not the audit row is in the order's
@@ -86,7 +87,7 @@ func TestTheLateCommitHasItsEvent(t *testing.T) {
 // Without logical decoding, a trial passes only if its overlap really happened. The judgement notes that its
 // evidence is limited.
 func TestAServerWithoutLogicalDecoding(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	s := openWith(t, map[string]string{"wal_level": "replica"})
 	for want, committed := range map[properties.Verdict]string{properties.Pass: "SELECT ref FROM orders", properties.UnknownResult: committedWithOutboxIDs} {
 		target := scriptedTarget(t, `SELECT place('$order')`)

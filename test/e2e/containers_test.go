@@ -19,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // loadShop copies testdata/shop, builds the program for its image, and loads the named manifest.
@@ -62,7 +63,7 @@ func wantNoLeftovers(t *testing.T, s *harness.Session) {
 // A correct outbox passes with a fault on each link, whether a compose file or the manifest defines its
 // containers.
 func TestRolesInContainers(t *testing.T) {
-	needsServers(t)
+	turns.NeedServers(t)
 	for manifest, relay := range map[string]string{"outbox.yaml": "app.0", "parts.yaml": "relay.0"} {
 		t.Run(manifest, func(t *testing.T) {
 			target := loadShop(t, manifest)
@@ -91,7 +92,7 @@ func TestRolesInContainers(t *testing.T) {
 
 // A killed container restarts with its files and its network, however often it is killed.
 func TestAKilledContainerIsStartedAgain(t *testing.T) {
-	needsServers(t)
+	turns.NeedServers(t)
 	target := loadShop(t, "outbox.yaml")
 	s, err := openSession(t.Context(), session.Options{})
 	if err != nil {
@@ -144,7 +145,7 @@ func TestAKilledContainerIsStartedAgain(t *testing.T) {
 
 // A container that does not start is reported as a mistake in the manifest.
 func TestAContainerThatDoesNotStart(t *testing.T) {
-	needsServers(t)
+	turns.NeedServers(t)
 	target := loadShop(t, "outbox.yaml")
 	s, err := openSession(t.Context(), session.Options{PullPolicy: engine.PullNever})
 	if err != nil {
@@ -171,7 +172,7 @@ func TestAContainerThatDoesNotStart(t *testing.T) {
 
 // If an image cannot be built, the doctor gives the command that reproduces the error.
 func TestAContainerWithoutItsProgram(t *testing.T) {
-	needsServers(t)
+	turns.NeedServers(t)
 	target := loadShop(t, "outbox.yaml")
 	dir, _ := target.BuildFolder(target.App.Container)
 	if err := os.Remove(filepath.Join(dir, "shop")); err != nil {

@@ -10,11 +10,12 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // A long run leaks no resources. The test is not parallel, because it would count the resources of other tests.
 func TestALongRunIsFlat(t *testing.T) {
-	needsServers(t)
+	turns.NeedServers(t)
 	trials := envNumber(t, flatVariable, flatTrials)
 	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil { // resets the peak memory
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // incidentPair is a target with a bug that needs an incident, and its twin without that bug.
@@ -43,7 +44,7 @@ func TestEachIncidentCatchesItsMutant(t *testing.T) {
 	t.Parallel()
 	for _, pair := range incidentPairs(t) {
 		t.Run(pair.only, func(t *testing.T) {
-			takeTurn(t)
+			turns.Take(t)
 			incident := harness.Options{Incidents: true, OnlyIncidents: []string{pair.only}}
 			t.Run("twin", func(t *testing.T) { wantVerdictOfRun(t, pair.twin, incident, properties.Pass) })
 			t.Run("mutant", func(t *testing.T) {

@@ -131,7 +131,7 @@ func openUntilCleanup(t *testing.T, o session.Options) *harness.Session {
 // borrowSession marks the test as parallel, and lends it a session until it ends.
 func borrowSession(t *testing.T) *harness.Session {
 	t.Helper()
-	takeTurn(t)
+	turns.Take(t)
 	select {
 	case s := <-sessions.free:
 		t.Cleanup(func() { sessions.free <- s })

@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // openOnDatabase opens a session as --database KIND does. An empty binDir leaves it to the harness to find the server.
@@ -41,7 +42,7 @@ func wantExpectedVerdict(t *testing.T, s *harness.Session, name string, o harnes
 
 // MariaDB refuses the insert into the outbox, and lets the transaction go on. The reference rolls back, and the mutant commits.
 func TestSmokeTheBuiltinTargetsRunOnMariaDB(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	s := openOnDatabase(t, databases.MariaDB, "", 1)
 	for _, name := range []string{"polling", "outbox-error-swallowed"} {
 		wantExpectedVerdict(t, s, name, harness.Options{Orders: 1, Points: `"insert outbox" #1 before`})

@@ -13,6 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/builtin"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // Each of the two ways to read an outbox gets a whole sweep on one engine, and the quick plan on the other.
@@ -40,7 +41,7 @@ func TestTheMutantsFailOnMySQL(t *testing.T) {
 }
 
 func wantReferencesPass(t *testing.T, kind databases.Kind, optionsByName map[string]harness.Options) {
-	takeTurn(t)
+	turns.Take(t)
 	s := openOnDatabase(t, kind, serverFolder(t, kind), 2)
 	for name, o := range optionsByName {
 		t.Run(name, func(t *testing.T) { wantExpectedVerdict(t, s, name, o) })
@@ -52,13 +53,15 @@ func wantReferencesPass(t *testing.T, kind databases.Kind, optionsByName map[str
 
 // wantMutantsFail runs the mutants that exist only for MySQL and MariaDB, and the further ones.
 func wantMutantsFail(t *testing.T, kind databases.Kind, further ...string) {
-	takeTurn(t)
+	turns.Take(t)
 	s := openOnDatabase(t, kind, serverFolder(t, kind), 2)
-	for _, b := range builtin.All() {
-		isWanted := b.Databases() != nil || slices.Contains(further, b.Name)
-		if b.ExpectedViolation == "" || !b.SupportsDatabase(kind) || !isWanted {
-			continue
-		}
+	mutants := slices.DeleteFunc(builtin.All(), func(b builtin.Builtin) bool {
+		return b.ExpectedViolation == "" || !b.SupportsDatabase(kind) || b.Databases() == nil
+	})
+	for _, name := range further {
+		mutants = append(mutants, findBuiltin(t, name))
+	}
+	for _, b := range mutants {
 		t.Run(b.Name, func(t *testing.T) {
 			o := harness.Options{Orders: 1}
 			switch {

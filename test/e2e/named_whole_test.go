@@ -9,10 +9,11 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 func TestQuickJudgesOrdersThatTheAnswerNames(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	for name, violated := range map[string]string{
 		"named-by-answer":                  "",
 		"named-by-answer-saves-then-sends": properties.NoLostEvent,

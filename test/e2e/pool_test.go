@@ -5,11 +5,12 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // openOwnSession marks the test as parallel, and opens a session that ends with it.
 func openOwnSession(t *testing.T, o session.Options) *harness.Session {
 	t.Helper()
-	takeTurn(t)
+	turns.Take(t)
 	return openUntilCleanup(t, o)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // openLogged is a session of one stack whose Postgres logs every statement.
@@ -36,7 +37,7 @@ func openWith(t *testing.T, settings map[string]string) *harness.Session {
 // The history matches Postgres's statement log and the stream's sequence numbers. So the proxies see everything
 // that a role does, and the sweep misses no cell.
 func TestTheRecordAgreesWithTheServers(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	s := openLogged(t)
 	for _, c := range []struct{ name, scenario string }{
 		{"stepwise", threeOrders + "  - abort: {order: x1, customer: c1}\n"},

@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // A trial with a server error is retried. If the retries fail too, its cell is unreached and gives the reason, and
@@ -153,7 +154,7 @@ func TestAServerErrorSplitsAChain(t *testing.T) {
 
 // If the broker dies in the middle of a run, the run ends with an error and the verdict is unknown.
 func TestADeadBrokerEndsTheRun(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	s, err := openSession(t.Context(), session.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // The mutants are those that a timed cell or a cell on empty tables catches. With costly starts, these cells run in chains.
@@ -45,7 +46,7 @@ func TestSharedStartsKeepTheVerdictOfAQuickRun(t *testing.T) {
 }
 
 func TestASlowSchemaStepAndTheSetupRunOnce(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	target, log := withSetup(t, "app-by-http-computes-at-its-start"), filepath.Join(t.TempDir(), "steps")
 	target.Schema.Run = []string{"sh", "-c", `sleep 2; echo schema >>"$0"`, log}
 	target.Setup = append(target.Setup, targets.SetupStep{Request: targets.Request{Run: []string{"sh", "-c", `echo setup >>"$0"`, log}}})

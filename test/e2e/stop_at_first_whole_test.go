@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 // If a trial has two violations, StopAtFirst shrinks only the violation that ends the run. The report says that
@@ -48,7 +49,7 @@ func TestStopAtFirstShrinksOnlyOneViolation(t *testing.T) {
 
 // The other jobs do not end the run before its last violation is shrunk.
 func TestJobsWaitUntilTheLastViolationIsShrunk(t *testing.T) {
-	takeTurn(t)
+	turns.Take(t)
 	s, err := openSession(t.Context(), session.Options{JobCount: 2})
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/targets"
+	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
 func TestRealClientsSurviveACutThroughTLS(t *testing.T) {
@@ -80,7 +81,7 @@ func TestAMigrationGetsTLSOnMySQL(t *testing.T) {
 
 // wantMigrationNeedsTLS also shows that roles in plain text still work, since the reference has no TLS.
 func wantMigrationNeedsTLS(t *testing.T, kind databases.Kind, script string) {
-	takeTurn(t)
+	turns.Take(t)
 	s := openOnDatabase(t, kind, serverFolder(t, kind), 1)
 	for _, m := range []targets.Manifest{{}, {TLS: true}, {TLS: true, Isolate: true}} {
 		target := cloneTarget(reference(t))

@@ -9,23 +9,40 @@ import (
 	"runtime"
 	"strconv"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/machine"
 )
 
-// Limiter counts the running tests of one test binary.
-type Limiter struct {
+// limiter counts the running tests of one test binary.
+type limiter struct {
 	mu      sync.Mutex
 	running int
 	gauge   *machine.LoadGauge
 }
 
-// NewLimiter returns a limiter for this machine.
-func NewLimiter() *Limiter { return &Limiter{gauge: machine.NewLoadGauge(os.TempDir())} }
+var sharedLimiter = sync.OnceValue(func() *limiter { return &limiter{gauge: machine.NewLoadGauge(os.TempDir())} })
+
+// NeedServers skips a test that starts servers under -short.
+func NeedServers(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
+}
+
+// Take is t.Parallel for a test that starts servers.
+func Take(t *testing.T) {
+	t.Helper()
+	NeedServers(t)
+	t.Parallel()
+	t.Cleanup(Wait())
+}
 
 // Wait blocks until the machine has room for one more test. The test calls release when it ends.
-func (l *Limiter) Wait() (release func()) {
+func Wait() (release func()) {
+	l := sharedLimiter()
 	for !l.tryStart() {
 		time.Sleep(200 * time.Millisecond)
 	}
@@ -36,7 +53,7 @@ func (l *Limiter) Wait() (release func()) {
 	}
 }
 
-func (l *Limiter) tryStart() bool {
+func (l *limiter) tryStart() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.running >= runtime.GOMAXPROCS(0) && !l.gauge.TryReserve() {
@@ -46,7 +63,7 @@ func (l *Limiter) tryStart() bool {
 	return true
 }
 
-// DoubleParallelFlag doubles -parallel, which is then only the upper limit for a [Limiter].
+// DoubleParallelFlag doubles -parallel, which is then only the upper limit for [Wait].
 func DoubleParallelFlag() error {
 	flag.Parse()
 	bound := flag.Lookup("test.parallel").Value
