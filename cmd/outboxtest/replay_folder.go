@@ -98,6 +98,7 @@ func joinReplayResults(results []report.Result) report.Result {
 		joined.Seconds, joined.Trials = joined.Seconds+r.Seconds, joined.Trials+r.Trials
 		joined.Points.Total, joined.Points.Exercised = joined.Points.Total+r.Points.Total, joined.Points.Exercised+r.Points.Exercised
 		joined.NoFaultInjected = joined.NoFaultInjected && r.NoFaultInjected
+		joined.BuiltinConsumer = joined.BuiltinConsumer && r.BuiltinConsumer
 		joined.Notes = append(joined.Notes, r.Notes...)
 		joined.Outcomes = slices.Compact(slices.Sorted(slices.Values(append(joined.Outcomes, r.Outcomes...))))
 		for _, p := range r.Properties {
@@ -108,6 +109,7 @@ func joinReplayResults(results []report.Result) report.Result {
 			}
 			known := &joined.Properties[i]
 			known.Verdict, known.Warning = known.Verdict.Worse(p.Verdict), known.Warning || p.Warning
+			known.Untested = known.Untested && p.Untested
 			known.Why, known.Violations = append(known.Why, p.Why...), append(known.Violations, p.Violations...)
 		}
 	}

@@ -77,6 +77,9 @@ type Event struct {
 	Segment int `json:"segment,omitempty"`
 }
 
+// BuiltinConsumerName is the name of the consumer that the harness plays.
+const BuiltinConsumerName = "outboxtest"
+
 // Trial says what was planned and what the target claims. The rules need nothing else from the manifest.
 type Trial struct {
 	Version int    `json:"version"`

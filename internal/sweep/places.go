@@ -32,6 +32,7 @@ func (r *Run) ExecuteWithPlaces(ctx context.Context) (report.Result, error) {
 		stepwise, _ := r.Recorder.recordingOfRun(plan.RunStepwise)
 		r.Findings.AddPlaces(r.newPlaceFinder(ctx, stepwise))
 		result.Properties, result.Seconds = r.Findings.Result(endReason).Properties, time.Since(r.startedAt).Seconds()
+		result.Count() // the new list does not say yet which properties are untested
 	}
 	return result, err
 }

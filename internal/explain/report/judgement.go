@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
@@ -17,8 +18,15 @@ const MaxViolationsOfTrial = 10
 func FromJudgement(j properties.Judgement, h []properties.Event) Result {
 	out := Result{Version: Version, Verdict: j.Verdict, Why: j.Why, Blame: j.Blame, Caveat: j.Caveat, Notes: AddNotes(nil, j.Notes...)}
 	out.Environment.Database = databaseOf(h)
+	out.BuiltinConsumer = len(h) > 0 && h[0].Trial != nil && slices.Equal(h[0].Trial.Consumers, []string{history.BuiltinConsumerName})
+	hasFired := func(kind faults.Kind) bool {
+		return slices.ContainsFunc(h, func(e properties.Event) bool {
+			return e.Fault != nil && isInjection(e) && faults.Kind(e.Fault.Do) == kind
+		})
+	}
 	for _, r := range j.Results {
 		p := Property{Name: r.Property, Claimed: r.Claimed, Verdict: r.Verdict, Warning: r.Warning, Why: r.Why}
+		p.Untested = p.lacksItsFaults(hasFired)
 		for _, v := range r.Violations {
 			p.Violations = append(p.Violations, Violation{Summary: v.Summary, Order: v.Order, Outcome: v.Outcome, Evidence: v.Evidence})
 		}
@@ -50,7 +58,7 @@ func JudgementLines(j properties.Judgement, h []properties.Event, brief bool) []
 	result := FromJudgement(j, h)
 	for n, r := range j.Results {
 		property := result.Properties[n]
-		lines = append(lines, property.showVerdict(result.NoFaultInjected, false).line(r.Property, width, false))
+		lines = append(lines, result.showVerdictOf(property, false).line(r.Property, width, false))
 		for i, v := range r.Violations {
 			if i == MaxViolationsOfTrial {
 				lines = append(lines, fmt.Sprintf("    and %d more: --json has them all", len(r.Violations)-i))

@@ -189,7 +189,7 @@ func (r *Result) Count() {
 	r.LeftOut, r.NotTried = sortByCellCountDescending(leftOut), sortByCellCountDescending(notTried)
 	r.Outcomes, r.NoFaultInjected = r.claimedOutcomes(), noFaultFired(*r)
 	for i, p := range r.Properties {
-		r.Properties[i].Untested = r.hasNotTested(p)
+		r.Properties[i].Untested = p.lacksItsFaults(r.mayHaveInjected)
 	}
 }
 

@@ -26,10 +26,10 @@ func whyUntested(property string) string {
 	return noneFired
 }
 
-// hasNotTested reports whether a property passed only because the run injected none of the faults that it is about.
-func (r Result) hasNotTested(p Property) bool {
+// lacksItsFaults reports whether a property passed only because none of the faults that it is about was injected.
+func (p Property) lacksItsFaults(wasInjected func(faults.Kind) bool) bool {
 	kinds, _ := faultsThatTest(p.Name)
-	return p.Verdict == properties.Pass && len(kinds) > 0 && !slices.ContainsFunc(kinds, r.mayHaveInjected)
+	return p.Verdict == properties.Pass && len(kinds) > 0 && !slices.ContainsFunc(kinds, wasInjected)
 }
 
 // mayHaveInjected reports whether a fault of this kind fired in a cell, or may have fired in a random scenario.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/driver"
@@ -19,7 +20,7 @@ import (
 )
 
 // ConsumerName is the name of the built-in consumer.
-const ConsumerName = "outboxtest"
+const ConsumerName = history.BuiltinConsumerName
 
 // ConsumerSettings tell the built-in consumer how to read events.
 type ConsumerSettings struct {
