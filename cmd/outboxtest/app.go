@@ -111,10 +111,10 @@ the environment; 130 interrupted; 134 outboxtest itself has crashed.
 docs/reference/glossary.md explains words such as target, trial, cell and sweep.`,
 		Example: `  outboxtest demo                         watch it catch eleven broken outboxes
   outboxtest init                         write a manifest for the service in this folder
-  outboxtest run my-outbox.yaml --quick   test your own outbox, as for a pull request
-  outboxtest run my-outbox.yaml           test it with the whole sweep
-  outboxtest incidents my-outbox.yaml     test it with stories from production
-  outboxtest replay .outboxtest/failures/my-outbox-no-lost-event-1.yaml`,
+  outboxtest run outbox.yaml --quick      test your own outbox, as for a pull request
+  outboxtest run outbox.yaml              test it with the whole sweep
+  outboxtest incidents outbox.yaml        test it with stories from production
+  outboxtest replay .outboxtest/failures/shop-no-lost-event-1.yaml`,
 		Version:           version(),
 		SilenceErrors:     true,
 		SilenceUsage:      true,

@@ -52,7 +52,7 @@ for a quick start help. Without TARGET, doctor uses a built-in reference.
 With --clean, doctor only cleans up. If a run and its guard process are both killed,
 they leave processes, folders, containers, networks and images. --clean removes them.`,
 		Example: `  outboxtest doctor
-  outboxtest doctor my-outbox.yaml
+  outboxtest doctor outbox.yaml
   outboxtest doctor --database mariadb
   outboxtest doctor --database postgres://me:secret@localhost:5432/postgres
   outboxtest doctor --clean`,

@@ -42,11 +42,11 @@ Their violations are warnings, unless the manifest claims to survive the story o
 
 --from runs your own stories in place of the built-in ones. docs/guides/incidents.md
 explains how to write one.`,
-		Example: `  outboxtest incidents my-outbox.yaml
+		Example: `  outboxtest incidents outbox.yaml
   outboxtest incidents --list
-  outboxtest incidents my-outbox.yaml --only failover,backlog
-  outboxtest incidents my-outbox.yaml --only failover/lagging
-  outboxtest incidents my-outbox.yaml --from post-mortems`,
+  outboxtest incidents outbox.yaml --only failover,backlog
+  outboxtest incidents outbox.yaml --only failover/lagging
+  outboxtest incidents outbox.yaml --from post-mortems`,
 		Args: withUsageInArgsError(func(cmd *cobra.Command, args []string) error {
 			if c.isListWanted && len(args) > 0 {
 				return errors.New("--list needs no target")

@@ -66,7 +66,7 @@ such as a payment or a cancellation, become operations.
 
 It writes what it saw into a manifest, marks what it could not see, and then does
 what outboxtest run --quick does. On Linux the service runs in a network of its own,
-so it keeps its usual addresses and can reach nothing else.
+so it keeps its usual addresses and can reach no other host.
 
 On a terminal, init asks for what it lacks. The other flags replace what it would
 see. docs/guides/init.md has the details.`,

@@ -30,8 +30,8 @@ and version of outboxtest. Otherwise a cell may be missing, so the verdict is
 unknown and the report says why. A violation in any shard fails the joined result.
 
 PATH is the --out folder of a shard, or its --json file.`,
-		Example: `  outboxtest run my-outbox.yaml --shard 1/2 --out shard-1    on one machine
-  outboxtest run my-outbox.yaml --shard 2/2 --out shard-2    on another
+		Example: `  outboxtest run outbox.yaml --shard 1/2 --out shard-1    on one machine
+  outboxtest run outbox.yaml --shard 2/2 --out shard-2    on another
   outboxtest merge shard-1 shard-2
   outboxtest merge shard-* --json whole.json --out whole`,
 		Args: withUsageInArgsError(cobra.MinimumNArgs(1)),

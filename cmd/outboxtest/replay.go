@@ -61,7 +61,7 @@ same orders as a recorded run of outboxtest run.`,
 		Example: `  outboxtest replay .outboxtest/failures/save-then-send-no-lost-event-1.yaml
   outboxtest replay regressions/
   outboxtest replay late-commit.yaml --times 20
-  outboxtest replay late-commit.yaml --target my-outbox.yaml
+  outboxtest replay late-commit.yaml --target outbox.yaml
   outboxtest replay 'kill at app.0/postgres "commit" #1 unanswered' --target save-then-send`,
 		Args: withUsageInArgsError(cobra.ExactArgs(1)),
 		RunE: a.withVerdictRecording(c.run),

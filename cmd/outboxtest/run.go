@@ -52,13 +52,13 @@ on every machine. outboxtest merge joins the parts.
 
 TARGET is the path of a manifest (docs/reference/manifest.md), or the name of a built-in
 target (outboxtest list).`,
-		Example: `  outboxtest run my-outbox.yaml --quick
-  outboxtest run my-outbox.yaml
+		Example: `  outboxtest run outbox.yaml --quick
+  outboxtest run outbox.yaml
   outboxtest run save-then-send --json result.json
-  outboxtest run my-outbox.yaml --faults kill --points 'relay.0/postgres "commit"'
-  outboxtest run my-outbox.yaml --budget 10m --partial-ok
-  outboxtest run my-outbox.yaml --shard 1/4 --out shard-1
-  outboxtest run my-outbox.yaml --explore 5m
+  outboxtest run outbox.yaml --faults kill --points 'relay.0/postgres "commit"'
+  outboxtest run outbox.yaml --budget 10m --partial-ok
+  outboxtest run outbox.yaml --shard 1/4 --out shard-1
+  outboxtest run outbox.yaml --explore 5m
   outboxtest run polling --sweep=false --explore-trials 1000 --seed 1`,
 		Args: withUsageInArgsError(cobra.ExactArgs(1)),
 		RunE: c.app.withVerdictRecording(c.run),

@@ -27,7 +27,7 @@ func (a *cliApp) findTarget(name string) (targets.Target, error) {
 	case err == nil:
 		return a.loadManifest(name)
 	case looksLikePath(name):
-		return targets.Target{}, exit.BadInput("there is no manifest %s; docs/reference/manifest.md explains how to write one", name)
+		return targets.Target{}, exit.BadInput("there is no manifest %s; outboxtest init writes one, named outbox.yaml", name)
 	}
 	return targets.Target{}, exit.BadInput("%q is neither a built-in target nor a manifest\n%s\n  for a manifest, give its path: ./%s.yaml",
 		name, strings.Join(report.Wrap("  ", "built in: "+joinBuiltinNames()), "\n"), name)

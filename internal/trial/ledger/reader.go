@@ -392,7 +392,7 @@ func (r *Reader) PendingCount(ctx context.Context) (*int64, error) {
 	}
 	value, err := database.QueryValue(ctx, db, r.PendingQuery)
 	if err != nil {
-		return nil, r.Notes.CollectErrorInDryRun(&target.TargetError{Stage: target.StagePending, What: "the pending query fails: " + err.Error(), Mend: "it returns one number"})
+		return nil, r.Notes.CollectErrorInDryRun(&target.TargetError{Stage: target.StagePending, What: "the pending query fails: " + err.Error(), Mend: "correct the key pending, so that its query returns one number"})
 	}
 	n, ok := database.Count(value)
 	if !ok {
