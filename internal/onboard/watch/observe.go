@@ -282,8 +282,12 @@ func (w *watcher) watch(ctx context.Context) error {
 	finishOperations(seen)
 	w.found.isComplete, w.found.sharesSubscription = true, w.hasSharedSubscription(seen)
 	if key := w.consumerWithoutEffects(); key != "" {
-		return w.instanceOf(key).NewError(target.StageApplied, "committed nothing for each of its events",
-			"look for an error in its log; if only some events have an effect, write "+key+".effects or state by hand, or leave out --consumer")
+		fix := "look for an error in its log"
+		if len(w.consumers()) > 1 {
+			fix += ", and for an inbox whose key lacks the consumer's name"
+		}
+		return w.instanceOf(key).NewError(target.StageApplied, "committed no effect that all its events have",
+			fix+"; if only some events have an effect, write "+key+".effects or state by hand, or leave out --consumer")
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func (s Seen) findEffects(k *Keys, rows OrderRows, n naming) {
 
 func (s Seen) effectsOf(p Program, k Keys, rows OrderRows, ids []string) (_ Effects, unchecked []string) {
 	record := s.recordOf(p.Key, k, rows)
-	learned := footprint.IgnoreLogs(footprint.Learn(record), cmp.Or(s.AfterDuplicate, &s).recordOf(p.Key, k, rows))
+	learned := footprint.IgnoreLogs(footprint.Learn(footprint.ExcuseTakenEvents(record)), cmp.Or(s.AfterDuplicate, &s).recordOf(p.Key, k, rows))
 	if p.Host != "" {
 		learned = footprint.WithoutUnattributed(learned, record)
 	}
@@ -81,7 +81,7 @@ func (s Seen) effectsOf(p Program, k Keys, rows OrderRows, ids []string) (_ Effe
 	case len(learned) == 0 && len(record.Calls) > 0:
 		return Effects{Why: "The consumer made calls, but it repeated them or recorded a failure. It may need another answer, which the key answer of its destination gives."}, nil
 	case len(learned) == 0:
-		return Effects{Why: "The consumer committed nothing for each of its events, except perhaps a record of a failure."}, nil
+		return Effects{Why: "The consumer committed no effect that all its events have, except perhaps a record of a failure."}, nil
 	case k.Type.Value == "" && !getsAll:
 		return Effects{Why: "The consumer got only some of the events, and no field told them from the others."}, nil
 	}
