@@ -226,11 +226,18 @@ func (c settlementChecks) usedUpDeliveries() bool {
 	})
 }
 
-// leftUnsettled reports whether the process has kept the message since a failure, and no longer works on it.
+// leftUnsettled reports whether the process has kept the message since a failure, and no longer works on it. A stream of Redis
+// keeps it even for a process that has died.
 func (c settlementChecks) leftUnsettled() bool {
 	t := c.trace
-	if c.settlement() != nil || c.lastDelivery().SentAt() > t.secondHalfOfWait() || !t.hasRunSince(c.lastDelivery().Instance(), c.lastDelivery().First) {
+	if c.settlement() != nil || c.lastDelivery().SentAt() > t.secondHalfOfWait() {
 		return false
+	}
+	if !t.hasRunSince(c.lastDelivery().Instance(), c.lastDelivery().First) {
+		pullsAgain := t.exchanges.Any(func(x *history.Exchange) bool {
+			return x.Program() == c.lastDelivery().Program() && x.SentKind() == label.KindPull && t.hasRunSince(x.Instance(), x.First)
+		})
+		return pullsAgain && slices.ContainsFunc(c.backlogs(t.view), func(b history.Backlog) bool { return b.Untimed && b.Unacked > 0 })
 	}
 	isAtWork := c.anyQueryAfterDelivery(func(x *history.Exchange) bool {
 		return x.SentAt() > t.secondHalfOfWait() && (x.Refused() || x.Writes())

@@ -40,6 +40,16 @@ func TestWhatAConsumerDidWithItsMessageIsTheCause(t *testing.T) {
 	expect(t, "passed over", cutOffConsumer().tellLostEffect(history.Backlog{PassedOver: 1}), "starts-at-newest-offset")
 }
 
+func TestAStreamKeepsTheEntryOfADeadConsumer(t *testing.T) {
+	restarted := func() *script {
+		s := newScript().place("o1").publish("o1", "").deliver("o1").fault(faults.Kill, "consumer.0")
+		s.add(history.Event{Process: &history.Process{Instance: "consumer.0", What: history.ProcessKilled}})
+		return s.start("consumer.0").send(consumerBroker, history.WireOneWay, history.Wire{Label: "pull"})
+	}
+	expect(t, "pending", restarted().tellLostEffect(history.Backlog{Unacked: 1, Untimed: true}), leftUnsettled, "XAUTOCLAIM")
+	expect(t, "the broker has a timer", restarted().tellLostEffect(history.Backlog{Unacked: 1}), "")
+}
+
 func TestALaterOffsetSkipsARecord(t *testing.T) {
 	for commit, cause := range map[string]string{"ack": "offset-skipped", "ack idle": ""} {
 		s := cutOffConsumer()
