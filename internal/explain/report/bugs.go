@@ -191,6 +191,7 @@ func relatedCauses() [][]string {
 		{"marked-before-publish", "marked-without-ack"},
 		{"ack-before-effect", "ack-after-error", "auto-ack", "offset-skipped", "taken-before-effect"},
 		{"claim-never-ends", "row-not-taken-up"},
+		{"gave-up-after-error", "row-not-taken-up"},
 		{"recorded-before-effect", "redelivery-skipped"},
 		{"stopped-for-good", "stopped-after-error", "idle-after-error", "publishing-stopped", "stopped-after-restart", "channel-not-reopened", "not-subscribed-again"},
 		{"row-not-claimed", "polls-overlap", "two-senders", "sent-row-taken-again"},

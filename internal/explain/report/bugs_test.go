@@ -63,6 +63,7 @@ func TestViolationsWithOneRootAreOneBug(t *testing.T) {
 	for name, c := range map[string]struct{ first, same, different Finding }{
 		"cause":               {lossBy(killOfApp, noRow), lossBy(cutOfApp, noRow), lossBy(killOfApp, marked)},
 		"related cause":       {lossBy(killOfApp, noRow), lossBy("", "two-transactions", asWarning), lossBy("", "row-not-claimed", asWarning)},
+		"row set aside":       {lossBy(cutOfApp, "row-not-taken-up"), lossBy(cutOfApp, "gave-up-after-error"), lossBy(cutOfApp, marked)},
 		"program":             {lossBy(killOfApp, "crash-loop"), lossBy(cutOfApp, "crash-loop"), lossBy(killOfRelay, "crash-loop")},
 		"duplicate":           {lossBy(killOfApp, "repeat-applied", asDuplicate), lossBy(killOfRelay, "repeat-applied", asDuplicate), lossBy(killOfRelay, "record-deleted", asDuplicate)},
 		"client":              {silence("relay.0/broker"), silence("relay.1/broker"), silence("relay.0/postgres")},
