@@ -22,6 +22,7 @@ type limiter struct {
 	gauge   *machine.LoadGauge
 }
 
+//nolint:gochecknoglobals // all tests of a binary share one machine
 var sharedLimiter = sync.OnceValue(func() *limiter { return &limiter{gauge: machine.NewLoadGauge(os.TempDir())} })
 
 // NeedServers skips a test that starts servers under -short.
