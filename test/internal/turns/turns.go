@@ -9,7 +9,6 @@ import (
 	"runtime"
 	"strconv"
 	"sync"
-	"testing"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/machine"
@@ -25,16 +24,24 @@ type limiter struct {
 //nolint:gochecknoglobals // all tests of a binary share one machine
 var sharedLimiter = sync.OnceValue(func() *limiter { return &limiter{gauge: machine.NewLoadGauge(os.TempDir())} })
 
+// Test is what this package needs of a *testing.T.
+type Test interface {
+	Helper()
+	Skip(args ...any)
+	Parallel()
+	Cleanup(func())
+}
+
 // NeedServers skips a test that starts servers under -short.
-func NeedServers(t *testing.T) {
+func NeedServers(t Test) {
 	t.Helper()
-	if testing.Short() {
+	if flag.Lookup("test.short").Value.String() == "true" {
 		t.Skip("needs a server")
 	}
 }
 
 // Take is t.Parallel for a test that starts servers.
-func Take(t *testing.T) {
+func Take(t Test) {
 	t.Helper()
 	NeedServers(t)
 	t.Parallel()
