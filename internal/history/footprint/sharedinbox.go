@@ -1,7 +1,9 @@
 package footprint
 
 import (
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
@@ -9,8 +11,10 @@ import (
 
 // ExcuseTakenEvents lets [Learn] find the effects of a consumer that skips each event which another program has put into
 // their common inbox first. It excuses nothing if that program does the same work, or if an event has a row of each.
-func ExcuseTakenEvents(r Record) Record {
+// The consumer must have tried an insert for each delivery: otherwise the two may divide the events by design.
+func ExcuseTakenEvents(r Record, insertsByTable map[string]int) Record {
 	l := newLearner(r)
+	maps.DeleteFunc(l.isInbox, func(table string, _ bool) bool { return insertsByTable[strings.ToLower(table)] < len(r.Deliveries) })
 	isRecordedByConsumer, isTaken := map[*event]bool{}, map[*event]bool{}
 	for _, c := range r.Commits {
 		for _, e := range l.eventsRecordedIn(c) {

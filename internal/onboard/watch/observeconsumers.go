@@ -3,6 +3,7 @@ package watch
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -100,7 +101,10 @@ func (w *watcher) noteMissingOwnTables(ctx context.Context) {
 func (w *watcher) programs(changesByOwner map[string][]infer.Change) (list []infer.Program) {
 	for _, c := range w.consumers() {
 		p := infer.Program{Key: c.Key, Host: c.In, HasDatabase: c.Database != nil, Changes: changesByOwner[c.Key], Calls: w.callsAfterBacklog(faults.Role(c.Key))}
-		w.traffic.withLock(func() { p.Deliveries = slices.Clone(w.traffic.deliveriesByProgram[c.ProcessKey()]) })
+		w.traffic.withLock(func() {
+			p.Deliveries = slices.Clone(w.traffic.deliveriesByProgram[c.ProcessKey()])
+			p.InsertsByTable = maps.Clone(w.traffic.insertsByProgram[c.ProcessKey()])
+		})
 		list = append(list, p)
 	}
 	return list

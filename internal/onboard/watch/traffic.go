@@ -41,6 +41,8 @@ type traffic struct {
 	further furtherTraffic
 	// deliveriesByProgram holds the messages that each process has received.
 	deliveriesByProgram map[string][]infer.Delivery
+	// insertsByProgram counts by table the inserts that each process has tried.
+	insertsByProgram map[string]map[string]int
 	// uses holds the fingerprints of the statements by which each role has polled a table.
 	uses map[tableUse][]uint32
 	// idleStatementsOfApp holds fingerprints by table. It forgets none, because a sweeper beside the app may look only at its start.
@@ -104,6 +106,8 @@ func (t *traffic) observe(o wire.Observation) {
 		for _, s := range l.Statements() {
 			if use := (tableUse{role, s.WordsAfterVerb()}); s.Kind() != label.KindInsert {
 				t.noteUse(use, o.Event.Fingerprint, l.IsIdle())
+			} else {
+				t.countInsert(o.Link.Role, use.table)
 			}
 		}
 	}
@@ -114,6 +118,16 @@ func (t *traffic) noteTableManagement(o wire.Observation) {
 	if isStatement && faults.Role(o.Link.Role).Base() != faults.Consumer && mayManageTables(label.Of(o.Label)) {
 		t.mayManageTables.Store(true)
 	}
+}
+
+func (t *traffic) countInsert(program, table string) {
+	if t.insertsByProgram == nil {
+		t.insertsByProgram = map[string]map[string]int{}
+	}
+	if t.insertsByProgram[program] == nil {
+		t.insertsByProgram[program] = map[string]int{}
+	}
+	t.insertsByProgram[program][table]++
 }
 
 func (t *traffic) noteUse(use tableUse, fingerprint uint32, isIdle bool) {
