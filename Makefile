@@ -5,7 +5,7 @@ QUICK_GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) '-gcflags=all=-l -dwarf=fal
 $(QUICK_BUILDS): export GOFLAGS := $(QUICK_GOFLAGS)
 
 # The packages with tests that -short leaves out.
-SLOW = $(sort $(dir $(shell grep -rlF --include='*_test.go' --exclude='*_whole_*' -e 'testing.Short()' -e turns.NeedServers .)))
+SLOW = $(sort $(dir $(shell grep -rlF --include='*_test.go' --exclude='*_whole_*' -e 'testing.Short()' -e turns.NeedServers -e turns.Take .)))
 # How many outboxes `make simulate` draws.
 OUTBOXES ?= 100000
 # How long `make fuzz` spends on each target.

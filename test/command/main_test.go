@@ -86,21 +86,21 @@ func (m withCommands) replace(dir string) error {
 	return nil
 }
 
-func TestScripts(t *testing.T) { runScripts(t, "testdata") }
+func TestScripts(t *testing.T) { runScripts(t, "testdata", false) }
 
 func TestSmokeScripts(t *testing.T) {
 	turns.NeedServers(t)
-	runScripts(t, "testdata/smoke")
+	runScripts(t, "testdata/smoke", true)
 }
 
 func TestScriptsWithServers(t *testing.T) {
 	turns.NeedServers(t)
-	runScripts(t, "testdata/servers")
+	runScripts(t, "testdata/servers", true)
 }
 
 // runScripts runs the .txtar files of a folder. In a script, `exits N outboxtest ...` runs the
 // command and checks its exit status. After that, stdout and stderr check what it printed.
-func runScripts(t *testing.T, dir string) {
+func runScripts(t *testing.T, dir string, startsServers bool) {
 	t.Parallel()
 	testdata, err := filepath.Abs("testdata")
 	if err != nil {
@@ -122,7 +122,7 @@ func runScripts(t *testing.T, dir string) {
 			"exits": exits,
 		},
 		Setup: func(e *testscript.Env) error {
-			if dir != "testdata" { // those scripts start no server
+			if startsServers {
 				e.Defer(turns.Wait())
 			}
 			e.Setenv("HISTORIES", histories)

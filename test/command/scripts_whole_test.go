@@ -4,4 +4,4 @@ package command
 
 import "testing"
 
-func TestSlowScripts(t *testing.T) { runScripts(t, "testdata/whole") }
+func TestSlowScripts(t *testing.T) { runScripts(t, "testdata/whole", true) }
