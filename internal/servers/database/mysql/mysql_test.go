@@ -92,8 +92,8 @@ func TestASyntaxErrorHasItsLineInTheFile(t *testing.T) {
 	}
 }
 
-// The server's wall clock goes back between two trials, which makes its timers late.
-func TestEachTrialBeginsAtTheRealTime(t *testing.T) {
+func startServerOnClock(t *testing.T) (*Server, *clock.Clock) {
+	t.Helper()
 	if testing.Short() || runtime.GOOS != "linux" {
 		t.Skip("it needs a server on Linux")
 	}
@@ -104,6 +104,30 @@ func TestEachTrialBeginsAtTheRealTime(t *testing.T) {
 	t.Cleanup(func() { must(t, c.Close()) })
 	s := startServer(t, database.Options{Clock: c})
 	must(t, newDatabase(t, s, "CREATE TABLE t (at bigint)").Drop(t.Context()))
+	return s, c
+}
+
+// A run that stops at its first failure cancels the other trials, and its replays then use their servers.
+func TestATrialThatIsCanceledDuringItsRestartLeavesTheServerRunning(t *testing.T) {
+	s, c := startServerOnClock(t)
+	c.Advance(time.Hour)
+	must(t, c.Reset())
+	ctx, cancel := context.WithCancel(t.Context())
+	killed := s.Done()
+	go func() {
+		<-killed
+		cancel()
+	}()
+	if _, err := s.NewDatabase(ctx); !errors.Is(err, context.Canceled) {
+		t.Fatalf("the canceled trial got the error %v", err)
+	}
+	_, err := s.NewDatabase(t.Context())
+	must(t, err)
+}
+
+// The server's wall clock goes back between two trials, which makes its timers late.
+func TestEachTrialBeginsAtTheRealTime(t *testing.T) {
+	s, c := startServerOnClock(t)
 	for range 3 {
 		fresh, err := s.NewDatabase(t.Context())
 		must(t, err)

@@ -62,7 +62,7 @@ func (s *Server) resetLog(ctx context.Context) error {
 	defer cancel()
 	err := s.endSessions(ctx, readsLogSQL)
 	if back := s.clock.SetBackBy(); err == nil && s.kind == databases.MariaDB && back != s.clockSetBackBy {
-		s.clockSetBackBy, err = back, s.Handle.Restart(ctx)
+		s.clockSetBackBy, err = back, s.Handle.Restart(context.WithoutCancel(ctx)) // the next trial needs the server, even if this one is canceled
 	}
 	if err == nil {
 		_, err = s.admin.ExecContext(ctx, map[bool]string{true: "RESET MASTER", false: "RESET BINARY LOGS AND GTIDS"}[s.usesOldWords()])
