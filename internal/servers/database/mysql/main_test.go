@@ -40,7 +40,9 @@ func startServer(t *testing.T, o database.Options) *Server {
 	if testing.Short() {
 		t.Skip("it needs a server")
 	}
-	o.Kind, o.BinDir = testKind()
+	if o.Kind == "" {
+		o.Kind, o.BinDir = testKind()
+	}
 	o.Dir, o.RunID, o.URLOrStartMethod = t.TempDir(), cmp.Or(o.RunID, "test"), cmp.Or(o.URLOrStartMethod, server.Local)
 	s, err := Start(t.Context(), o)
 	must(t, err)

@@ -92,7 +92,7 @@ func TestASyntaxErrorHasItsLineInTheFile(t *testing.T) {
 	}
 }
 
-func startServerOnClock(t *testing.T) (*Server, *clock.Clock) {
+func startServerOnClock(t *testing.T, o database.Options) (*Server, *clock.Clock) {
 	t.Helper()
 	if testing.Short() || runtime.GOOS != "linux" {
 		t.Skip("it needs a server on Linux")
@@ -102,14 +102,15 @@ func startServerOnClock(t *testing.T) (*Server, *clock.Clock) {
 	c, err := library.NewClock()
 	must(t, err)
 	t.Cleanup(func() { must(t, c.Close()) })
-	s := startServer(t, database.Options{Clock: c})
+	o.Clock = c
+	s := startServer(t, o)
 	must(t, newDatabase(t, s, "CREATE TABLE t (at bigint)").Drop(t.Context()))
 	return s, c
 }
 
 // A run that stops at its first failure cancels the other trials, and its replays then use their servers.
 func TestATrialThatIsCanceledDuringItsRestartLeavesTheServerRunning(t *testing.T) {
-	s, c := startServerOnClock(t)
+	s, c := startServerOnClock(t, database.Options{Kind: databases.MariaDB}) // MySQL needs no restart
 	c.Advance(time.Hour)
 	must(t, c.Reset())
 	ctx, cancel := context.WithCancel(t.Context())
@@ -127,7 +128,7 @@ func TestATrialThatIsCanceledDuringItsRestartLeavesTheServerRunning(t *testing.T
 
 // The server's wall clock goes back between two trials, which makes its timers late.
 func TestEachTrialBeginsAtTheRealTime(t *testing.T) {
-	s, c := startServerOnClock(t)
+	s, c := startServerOnClock(t, database.Options{})
 	for range 3 {
 		fresh, err := s.NewDatabase(t.Context())
 		must(t, err)
