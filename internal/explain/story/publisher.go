@@ -40,6 +40,9 @@ func newPublisherChecks(t *orderTrace) publisherChecks {
 	for _, c := range t.view.Commits() {
 		if len(t.view.Probes) > 0 && c.At > t.view.Probes[0].At { // the moved time lets a cleanup delete the rows of a dump
 			ownsDeletedRows = false
+			if p.hasMarkedRowBy(t.view.Probes[0].At) && deletesRows(c) { // it deletes the rows that are marked as sent too
+				continue
+			}
 		}
 		if c.At > t.orderCommit.At && c.CommittedBy.ArrivedFrom(p.role) && slices.ContainsFunc(c.Changes(), updatesRow) {
 			p.outboxRowUpdates, p.lastUpdate = append(p.outboxRowUpdates, c), c
@@ -56,7 +59,18 @@ func (p publisherChecks) isLastUpdateMark() bool {
 	if len(p.outboxRowUpdates) == 0 || p.trace.hop.owesRow { // the mark is about another destination
 		return false
 	}
-	return p.trace.ledgers.nothingPending() || strings.Contains(history.DescribeChanges(p.lastUpdate.Commit), history.ChangeDelete+" ")
+	return p.trace.ledgers.nothingPending() || deletesRows(p.lastUpdate)
+}
+
+func deletesRows(tx history.Transaction) bool {
+	return strings.Contains(history.DescribeChanges(tx.Commit), history.ChangeDelete+" ")
+}
+
+// hasMarkedRowBy reports whether the row's last update so far came before the time, and has left nothing pending.
+func (p publisherChecks) hasMarkedRowBy(at time.Duration) bool {
+	count, wasRead := p.trace.pendingCountAt(at)
+	wasUpdated := len(p.outboxRowUpdates) > 0 && p.lastUpdate.At < at
+	return wasUpdated && wasRead && count == 0
 }
 
 func (p publisherChecks) markedSentBeforeFault() bool {

@@ -74,13 +74,7 @@ func (r recoveryChecks) deletedPendingRow() bool {
 	if e := t.firstFault(p.role, faults.Cut, faults.Silence); e != nil && history.ServerOf(e.Fault.On) != faults.Broker {
 		return false
 	}
-	wasPending := false
-	for _, e := range t.view.Readings(history.LedgerPending) {
-		if e.At < p.lastUpdate.At {
-			wasPending = e.At > t.orderCommit.At && e.Ledger.Pending != nil && *e.Ledger.Pending > 0
-		}
-	}
-	if !wasPending || t.hop.owesRow {
+	if count, _ := t.pendingCountAt(p.lastUpdate.At); count == 0 || t.hop.owesRow {
 		return false
 	}
 	return t.ledgers.nothingPending() &&

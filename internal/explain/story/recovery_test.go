@@ -55,6 +55,14 @@ func TestACleanupThatDeletesAPendingRow(t *testing.T) {
 	}
 }
 
+func TestACleanupDuringAProbeIsNotTheMark(t *testing.T) {
+	for cause, pending := range map[string]int64{"deleted-unpublished": 1, "marked-before-publish": 0} {
+		s := newScript().place("o1").commit(relayDB, "o1", "update outbox").fault(faults.Kill, relayBroker).pending(pending)
+		s.moveTime(faults.Relay).commit(relayDB, "o1", "delete outbox").pending(0)
+		expect(t, cause, s.tell(properties.NoLostEvent, "", history.Lost), cause)
+	}
+}
+
 func TestALockThatOutlivesItsProcess(t *testing.T) {
 	for cause, later := range map[string]string{"lock-never-released": "update locks idle", "": "update locks"} {
 		s := newScript().place("o1").send(relayDB, history.WireRequest, history.Wire{Label: "update locks"}).then(history.WireReply, history.Wire{Write: true})

@@ -179,6 +179,16 @@ func (t *orderTrace) inCrashLoop(role faults.Role) bool {
 	return history.GuestsOf(t.view.Trial).Runs(t.drain.Looping, role)
 }
 
+// pendingCountAt returns the last result of the pending query between the order's commit and the time.
+func (t *orderTrace) pendingCountAt(at time.Duration) (count int64, wasRead bool) {
+	for _, e := range t.view.Readings(history.LedgerPending) {
+		if e.At > t.orderCommit.At && e.At < at && e.Ledger.Pending != nil {
+			count, wasRead = *e.Ledger.Pending, true
+		}
+	}
+	return count, wasRead
+}
+
 func (t *orderTrace) anyCommit(condition func(history.Transaction) bool) bool {
 	return slices.ContainsFunc(t.commits, condition)
 }
