@@ -11,10 +11,12 @@ import (
 
 // ExcuseTakenEvents lets [Learn] find the effects of a consumer that skips each event which another program has put into
 // their common inbox first. It excuses nothing if that program does the same work, or if an event has a row of each.
-// The consumer must have tried an insert for each delivery: otherwise the two may divide the events by design.
-func ExcuseTakenEvents(r Record, insertsByTable map[string]int) Record {
+// Each delivery must have led to a row in the inbox or to a conflict there: otherwise the two may divide the events by design.
+func ExcuseTakenEvents(r Record, conflictsByTable map[string]int) Record {
 	l := newLearner(r)
-	maps.DeleteFunc(l.isInbox, func(table string, _ bool) bool { return insertsByTable[strings.ToLower(table)] < len(r.Deliveries) })
+	maps.DeleteFunc(l.isInbox, func(table string, _ bool) bool {
+		return countOwnInserts(r, table)+conflictsByTable[strings.ToLower(table)] < len(r.Deliveries)
+	})
 	isRecordedByConsumer, isTaken := map[*event]bool{}, map[*event]bool{}
 	for _, c := range r.Commits {
 		for _, e := range l.eventsRecordedIn(c) {
@@ -33,6 +35,17 @@ func ExcuseTakenEvents(r Record, insertsByTable map[string]int) Record {
 		r.Deliveries[i].MayHaveNoEffect = d.MayHaveNoEffect || isTaken[l.eventByID[plainID(d.ID)]]
 	}
 	return r
+}
+
+func countOwnInserts(r Record, table string) (count int) {
+	for _, c := range r.Commits {
+		for _, change := range c.Changes {
+			if c.IsOwn && change.Kind == history.ChangeInsert && change.Table == table {
+				count++
+			}
+		}
+	}
+	return count
 }
 
 // eventsRecordedIn returns the events that a commit adds to one of the consumer's inboxes.

@@ -103,7 +103,7 @@ func (w *watcher) programs(changesByOwner map[string][]infer.Change) (list []inf
 		p := infer.Program{Key: c.Key, Host: c.In, HasDatabase: c.Database != nil, Changes: changesByOwner[c.Key], Calls: w.callsAfterBacklog(faults.Role(c.Key))}
 		w.traffic.withLock(func() {
 			p.Deliveries = slices.Clone(w.traffic.deliveriesByProgram[c.ProcessKey()])
-			p.InsertsByTable = maps.Clone(w.traffic.insertsByProgram[c.ProcessKey()])
+			p.ConflictsByTable = maps.Clone(w.traffic.conflictsByProgram[c.ProcessKey()])
 		})
 		list = append(list, p)
 	}

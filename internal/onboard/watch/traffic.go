@@ -13,6 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
@@ -41,8 +42,8 @@ type traffic struct {
 	further furtherTraffic
 	// deliveriesByProgram holds the messages that each process has received.
 	deliveriesByProgram map[string][]infer.Delivery
-	// insertsByProgram counts by table the inserts that each process has tried.
-	insertsByProgram map[string]map[string]int
+	// conflictsByProgram counts by table the inserts of each process whose row was there already.
+	conflictsByProgram map[string]map[string]int
 	// uses holds the fingerprints of the statements by which each role has polled a table.
 	uses map[tableUse][]uint32
 	// idleStatementsOfApp holds fingerprints by table. It forgets none, because a sweeper beside the app may look only at its start.
@@ -106,8 +107,8 @@ func (t *traffic) observe(o wire.Observation) {
 		for _, s := range l.Statements() {
 			if use := (tableUse{role, s.WordsAfterVerb()}); s.Kind() != label.KindInsert {
 				t.noteUse(use, o.Event.Fingerprint, l.IsIdle())
-			} else {
-				t.countInsert(o.Link.Role, use.table)
+			} else if isConflict(o) {
+				t.countConflict(o.Link.Role, use.table)
 			}
 		}
 	}
@@ -120,14 +121,22 @@ func (t *traffic) noteTableManagement(o wire.Observation) {
 	}
 }
 
-func (t *traffic) countInsert(program, table string) {
-	if t.insertsByProgram == nil {
-		t.insertsByProgram = map[string]map[string]int{}
+// isConflict reports whether the reply to an insert says that its row exists.
+func isConflict(reply wire.Observation) bool {
+	if text := reply.Event.Error; text != "" {
+		return databases.MeaningOf(text) == databases.DuplicateKey
 	}
-	if t.insertsByProgram[program] == nil {
-		t.insertsByProgram[program] = map[string]int{}
+	return reply.Event.Rows == 0
+}
+
+func (t *traffic) countConflict(program, table string) {
+	if t.conflictsByProgram == nil {
+		t.conflictsByProgram = map[string]map[string]int{}
 	}
-	t.insertsByProgram[program][table]++
+	if t.conflictsByProgram[program] == nil {
+		t.conflictsByProgram[program] = map[string]int{}
+	}
+	t.conflictsByProgram[program][table]++
 }
 
 func (t *traffic) noteUse(use tableUse, fingerprint uint32, isIdle bool) {

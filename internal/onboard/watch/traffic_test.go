@@ -3,7 +3,9 @@ package watch
 import (
 	"testing"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
 func TestOnlyTheCodeOfAnErrorShowsAMissingTable(t *testing.T) {
@@ -24,6 +26,29 @@ func TestOnlyTheServicesOwnDeliveryShowsAQueue(t *testing.T) {
 		seen := traffic{deliveriesByProgram: map[string][]infer.Delivery{program: {{}}}}
 		if seen.hasDelivery() != want {
 			t.Errorf("%s: want %t", program, want)
+		}
+	}
+}
+
+func TestOnlyAnInsertWhoseRowExistsIsAConflict(t *testing.T) {
+	for name, c := range map[string]struct {
+		rows      int64
+		errorText string
+		want      int
+	}{
+		"it adds nothing":                    {0, "", 1},
+		"PostgreSQL has the key":             {-1, "23505: duplicate key", 1},
+		"MySQL has the key":                  {-1, "1062: Duplicate entry", 1},
+		"it adds a row, which may roll back": {1, "", 0},
+		"it deadlocks, and will be retried":  {0, "40P01: deadlock detected", 0},
+	} {
+		reply := wire.Observation{Kind: wire.Reply, Label: "insert inbox"}
+		reply.Link.Role, reply.Link.Server = "consumer", faults.Postgres
+		reply.Event.Rows, reply.Event.Error = c.rows, c.errorText
+		var seen traffic
+		seen.observe(reply)
+		if got := seen.conflictsByProgram["consumer"]["inbox"]; got != c.want {
+			t.Errorf("%s: counted %d conflicts, want %d", name, got, c.want)
 		}
 	}
 }

@@ -53,7 +53,7 @@ func (w *watcher) passBacklog(ctx context.Context) error {
 	w.traffic.withLock(func() {
 		w.traffic.messages = nil
 		clear(w.traffic.deliveriesByProgram)
-		clear(w.traffic.insertsByProgram)
+		clear(w.traffic.conflictsByProgram)
 		clear(w.traffic.further.messagesByRole)
 	})
 	return err

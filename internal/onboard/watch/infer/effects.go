@@ -24,8 +24,8 @@ type Program struct {
 	Changes     []Change
 	Deliveries  []Delivery
 	Calls       []footprint.Call
-	// InsertsByTable counts the inserts that the program has tried, also those that added no row. The names are in lower case.
-	InsertsByTable map[string]int
+	// ConflictsByTable counts the program's inserts whose row was there already. The names are in lower case.
+	ConflictsByTable map[string]int
 }
 
 // Delivery is a message that a consumer has received.
@@ -72,7 +72,7 @@ func (s Seen) findEffects(k *Keys, rows OrderRows, n naming) {
 
 func (s Seen) effectsOf(p Program, k Keys, rows OrderRows, ids []string) (_ Effects, unchecked []string) {
 	record := s.recordOf(p.Key, k, rows)
-	learned := footprint.IgnoreLogs(footprint.Learn(footprint.ExcuseTakenEvents(record, p.InsertsByTable)), cmp.Or(s.AfterDuplicate, &s).recordOf(p.Key, k, rows))
+	learned := footprint.IgnoreLogs(footprint.Learn(footprint.ExcuseTakenEvents(record, p.ConflictsByTable)), cmp.Or(s.AfterDuplicate, &s).recordOf(p.Key, k, rows))
 	if p.Host != "" {
 		learned = footprint.WithoutUnattributed(learned, record)
 	}
