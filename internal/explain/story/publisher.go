@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -38,13 +37,13 @@ func newPublisherChecks(t *orderTrace) publisherChecks {
 		return own && !r.Adds() && holdsEvent(r.Table)
 	}
 	for _, c := range t.view.Commits() {
-		if len(t.view.Probes) > 0 && c.At > t.view.Probes[0].At { // the moved time lets a cleanup delete the rows of a dump
-			ownsDeletedRows = false
-			if p.hasMarkedRowBy(t.view.Probes[0].At) && deletesRows(c) { // it deletes the rows that are marked as sent too
-				continue
-			}
+		// The moved time lets a cleanup delete the rows of a dump, and those that are marked as sent.
+		isAfterProbe := len(t.view.Probes) > 0 && c.At > t.view.Probes[0].At
+		ownsDeletedRows = ownsDeletedRows && !isAfterProbe
+		if c.At <= t.orderCommit.At || !c.CommittedBy.ArrivedFrom(p.role) || !slices.ContainsFunc(c.Changes(), updatesRow) {
+			continue
 		}
-		if c.At > t.orderCommit.At && c.CommittedBy.ArrivedFrom(p.role) && slices.ContainsFunc(c.Changes(), updatesRow) {
+		if isCleanup := isAfterProbe && deletesRows(c) && p.hasMarkedRowBy(t.view.Probes[0].At); !isCleanup {
 			p.outboxRowUpdates, p.lastUpdate = append(p.outboxRowUpdates, c), c
 		}
 	}
@@ -63,7 +62,7 @@ func (p publisherChecks) isLastUpdateMark() bool {
 }
 
 func deletesRows(tx history.Transaction) bool {
-	return strings.Contains(history.DescribeChanges(tx.Commit), history.ChangeDelete+" ")
+	return slices.ContainsFunc(tx.Changes(), func(c history.Changed) bool { return c.Kind == history.ChangeDelete })
 }
 
 // hasMarkedRowBy reports whether the row's last update so far came before the time, and has left nothing pending.
