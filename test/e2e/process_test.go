@@ -45,6 +45,12 @@ func wantTargetError(t *testing.T, err error, words ...string) {
 // every start.
 func TestARelayWithAFileAPortAndReadiness(t *testing.T) {
 	s := borrowSession(t)
+	// An earlier test may have made files that last as long as the session, such as a dump or a certificate.
+	filesPattern := filepath.Join(serversOf(s).Dir, "files-*", "*")
+	earlier, err := filepath.Glob(filesPattern)
+	if err != nil {
+		t.Fatal(err)
+	}
 	target := variation(t, "relay-by-file")
 	target.Relay.Env = map[string]string{targets.EnvPostgresURL: "postgres://nowhere", filesVariable: "{{.Files}}"}
 	target.Relay.Files = map[string]string{"conf/relay.properties": "url={{.Postgres.URL}}\n"}
@@ -73,9 +79,8 @@ func TestARelayWithAFileAPortAndReadiness(t *testing.T) {
 	if _, password := serversOf(s).Stacks[0].Database.Credentials(); strings.Contains(string(log), password) {
 		t.Error("the relay's log contains the password")
 	}
-	left, err := filepath.Glob(filepath.Join(serversOf(s).Dir, "files-*", "*"))
-	// An earlier test may have left the dump of its schema, which lasts as long as the session.
-	left = slices.DeleteFunc(left, func(path string) bool { return filepath.Base(path) == "schema.sql" })
+	left, err := filepath.Glob(filesPattern)
+	left = slices.DeleteFunc(left, func(path string) bool { return slices.Contains(earlier, path) })
 	if err != nil || len(left) > 0 {
 		t.Errorf("left behind: %q, %v", left, err)
 	}
