@@ -11,6 +11,9 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
+// withTimeForARetry gives [finishCall] a deadline that it keeps: it retries a lost publish only after five seconds.
+func withTimeForARetry(target *targets.Target) { target.Drain.Seconds = 1 }
+
 // Silence, pause and stop each have a cell that fails a mutant and passes its twin. Only that fault finds the bug:
 // the mutant passes a kill at the same point, and a quick run, which has none of the three.
 func TestSilencePauseAndStopFindTheirMutants(t *testing.T) {
@@ -22,7 +25,7 @@ func TestSilencePauseAndStopFindTheirMutants(t *testing.T) {
 	}{
 		{faults.Silence, `relay.0/postgres "update outbox"`, "relay-has-no-timeout", "relay-counts-on-tcp", properties.SurvivesSilentConnections, nil},
 		{faults.Stop, `"publish" #1 before`, "relay-marks-when-it-is-stopped", "relay-rolls-back-when-it-is-stopped", properties.NoLostEvent, nil},
-		{faults.Stop, `"publish" #1 unanswered`, "relay-marks-the-rest-when-it-is-stopped", "relay-leaves-the-rest-when-it-is-stopped", properties.NoLostEvent, nil},
+		{faults.Stop, `"publish" #1 unanswered`, "relay-marks-the-rest-when-it-is-stopped", "relay-leaves-the-rest-when-it-is-stopped", properties.NoLostEvent, withTimeForARetry},
 		{faults.Pause, `insert effects" #1 before`, "consumer-has-no-fence", "consumer-has-a-fence", properties.AppliedOnce, withTwoLeasingConsumers},
 		{faults.Pause, `relay.*/broker "publish" #1 before`, "relay-leases", "relay-takes-turns", properties.PerCustomerOrder, withTwoOrderedRelays},
 	} {
