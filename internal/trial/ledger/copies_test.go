@@ -60,3 +60,15 @@ func TestTheContentCanLeaveOutASerialID(t *testing.T) {
 		t.Error("the hash must ignore the id, and nothing else")
 	}
 }
+
+func TestTheContentCanLeaveOutAnIDWithAGeneratedSuffix(t *testing.T) {
+	hash := func(id, total string) string {
+		return contentHashWithoutID(broker.Message{Data: []byte(`{"id":"` + id + `","total":` + total + `}`)}, id)
+	}
+	first := hash("event-7", "78")
+	for _, id := range []string{"event-7-1798880000000", "event-7:3d8fe0cbdfc37a7b"} {
+		if first != hash(id, "78") || first == hash(id, "88") {
+			t.Errorf("the hash must ignore the id %s, and nothing else", id)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
@@ -104,8 +105,13 @@ var idLikePattern = lazyregexp.New(`[\w-]+`)
 
 // contentHashWithoutID is like [contentHash], but also ignores the event's own id. It returns "" if that makes no difference.
 func contentHashWithoutID(m broker.Message, eventID string) string {
-	if eventID == "" || idOrTimestampPattern.MatchString(eventID) {
+	generatedPart := idOrTimestampPattern.FindString(eventID)
+	if generatedPart == eventID {
 		return ""
+	}
+	if generatedPart != "" && bytes.Contains(m.Data, []byte(eventID)) { // such an id is too long to be a part of another value
+		m.Data = bytes.ReplaceAll(m.Data, []byte(eventID), []byte("*"))
+		return contentHash(m)
 	}
 	hasID, body := false, idOrTimestampPattern.ReplaceAllString(manifest.ShortenPadding(string(m.Data)), "*")
 	m.Data = []byte(idLikePattern.ReplaceAllStringFunc(body, func(word string) string {
