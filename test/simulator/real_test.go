@@ -18,6 +18,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -68,7 +69,10 @@ func compareWithRealProgram(t *testing.T, d draw) {
 	if why := run.Servers.Clock.WhyReal(); why != "" && !d.Machine.HasRealClock {
 		t.Errorf("the clock was real: %s", why)
 	}
-	if actual.Verdict != simulated.Verdict || !slices.Equal(actual.Violated, simulated.Violated) || d.whyWrong(actual) != "" {
+	// The run stops at its first violation. If the copies begin just as a trial ends, it shows their effects, but not that they never end.
+	sawOnlyFirstCopies := d.Bug == ResendsWithNewIDs && slices.Equal(actual.Violated, []string{properties.AppliedOnce})
+	violatesSame := sawOnlyFirstCopies || slices.Equal(actual.Violated, simulated.Violated)
+	if actual.Verdict != simulated.Verdict || !violatesSame || d.whyWrong(actual) != "" {
 		t.Errorf("the real program gets %+v\nthe simulator gets %+v", actual, simulated)
 	}
 }
