@@ -72,3 +72,17 @@ func TestTheContentCanLeaveOutAnIDWithAGeneratedSuffix(t *testing.T) {
 		}
 	}
 }
+
+func TestTheContentKeepsAKindThatPrecedesAGeneratedID(t *testing.T) {
+	likeness := func(id string) history.Likeness {
+		m := broker.Message{Data: []byte(`{"id":"` + id + `"}`)}
+		return history.LikenessOf(history.Message{Content: contentHash(m), ContentWithoutID: contentHashWithoutID(m, id)})
+	}
+	first := likeness("created-3d8fe0cb-dfc3-4a7b-8a11-0c5e7d2b9f10")
+	if first == likeness("paid-91c2aa04-17be-4d55-b3c9-6f0e8a47d213") {
+		t.Error("events of two kinds look alike")
+	}
+	if first != likeness("created-91c2aa04-17be-4d55-b3c9-6f0e8a47d213") {
+		t.Error("two copies of one event look different")
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
@@ -105,12 +106,15 @@ var idLikePattern = lazyregexp.New(`[\w-]+`)
 
 // contentHashWithoutID is like [contentHash], but also ignores the event's own id. It returns "" if that makes no difference.
 func contentHashWithoutID(m broker.Message, eventID string) string {
-	generatedPart := idOrTimestampPattern.FindString(eventID)
-	if generatedPart == eventID {
+	if eventID == "" {
 		return ""
 	}
-	if generatedPart != "" && bytes.Contains(m.Data, []byte(eventID)) { // such an id is too long to be a part of another value
-		m.Data = bytes.ReplaceAll(m.Data, []byte(eventID), []byte("*"))
+	if rest := idOrTimestampPattern.ReplaceAllString(eventID, ""); rest != eventID {
+		// Without a serial number, the rest of the id may be all that names the event's kind, as in paid-<uuid>.
+		if !strings.ContainsAny(rest, "0123456789") || !bytes.Contains(m.Data, []byte(eventID)) {
+			return ""
+		}
+		m.Data = bytes.ReplaceAll(m.Data, []byte(eventID), []byte("*")) // such an id is too long to be a part of another value
 		return contentHash(m)
 	}
 	hasID, body := false, idOrTimestampPattern.ReplaceAllString(manifest.ShortenPadding(string(m.Data)), "*")
