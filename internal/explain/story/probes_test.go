@@ -36,6 +36,15 @@ func TestTheProbesAreTold(t *testing.T) {
 	expect(t, "late by itself", newScript().place("o1").wait(20*time.Second).publish("o1", "").tell(properties.NoStall, "", history.Late), "", "!did not arrive", "!still waiting")
 }
 
+func TestAnEventIsSaidToWaitOnlyUntilTheProbeWasChosen(t *testing.T) {
+	s := newScript().place("o1").wait(20 * time.Second)
+	chosen := history.Decision{Seq: len(s.events), At: s.now}
+	s.wait(time.Second).moveTime(faults.Relay)
+	s.events[len(s.events)-1].Probe.Decided = chosen
+	expect(t, "a slow probe", s.publish("o1", "").tell(properties.NoStall, "", history.Late), "due-too-late",
+		"At "+timestamp(chosen.At)+" o1's event was still waiting")
+}
+
 func TestTheAccountsOfAStallShowItsEvent(t *testing.T) {
 	got := newScript().place("o1").restart(faults.Relay).publish("o1", "").tell(properties.NoStall, "", history.Stalled)
 	if got.Ledgers[0].Events != 1 {

@@ -221,7 +221,9 @@ func (n narrator) delaySentence() string {
 	if t.order != "" {
 		event = t.order + "'s event"
 	}
-	text := "At " + timestamp(t.drainEndedAt) + " "
+	// The event may come while the harness prepares the probe that it has chosen.
+	lastSeenMissing := min(t.drainEndedAt, cmp.Or(n.checks.probes.list[0].Decided.At, t.drainEndedAt))
+	text := "At " + timestamp(lastSeenMissing) + " "
 	switch {
 	case consumer.name == "":
 		text += event + " was still waiting"
