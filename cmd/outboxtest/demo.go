@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/builtin"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -143,7 +144,7 @@ func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, sho
 	} else if slices.Contains(b.Target.Claims, properties.PerCustomerOrder) {
 		o.Orders = 2 // a test of event ordering needs two events of one customer
 	}
-	result, err := runDemoTarget(ctx, s, b.OnFastestClock(), o)
+	result, err := runDemoTarget(ctx, s, demoTargetOf(b), o)
 	if err != nil {
 		return err
 	}
@@ -155,6 +156,16 @@ func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, sho
 	d.results[i] = result
 	d.progressMeter.ClearStatusLine()
 	return report.WriteDemoRow(d.textOutput, result, d.textOutput.UseColor)
+}
+
+// demoTargetOf returns the target as the demo tests it. A mutant that sends during a request also fails that request in an outage of
+// the broker. Its test would end there, before it shows the listed bug, so it does not inherit the reference's claim about outages.
+func demoTargetOf(b builtin.Builtin) targets.Target {
+	t := b.OnFastestClock()
+	if b.ExpectedViolation != "" && b.ExpectedViolation != properties.WritesSurviveBrokerOutages {
+		t.Claims = lists.Keep(t.Claims, func(claim string) bool { return claim != properties.WritesSurviveBrokerOutages })
+	}
+	return t
 }
 
 // runDemoTarget gives a mutant the fault-free runs of the quick plan first. That plan begins with its slowest cells, and a mutant has

@@ -51,3 +51,12 @@ func TestAMutantIsCaughtBeforeTheReferenceBegins(t *testing.T) {
 		t.Errorf("want send-then-save caught, and then the first of polling:\n%s", strings.Join(said, "\n"))
 	}
 }
+
+// The client of SQS buffers nothing, so this mutant also fails a request in the first outage, before a kill shows its ghost.
+func TestTheDemoGoesOnToTheBugThatIsListed(t *testing.T) {
+	turns.Take(t)
+	out, err := command(t, "demo", "--broker", "sqs", "--only", "send-inside-transaction").CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "no-ghost-event at ") {
+		t.Errorf("want the ghost caught: %v\n%s", err, out)
+	}
+}
