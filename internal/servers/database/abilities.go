@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
@@ -38,6 +39,12 @@ type BaseKeeper interface {
 	// SetTemplateOnBase is [Server.SetTemplate] with load before apply. It keeps the result of load for the next call with the
 	// same key. It returns the slots that load has created.
 	SetTemplateOnBase(ctx context.Context, key string, load, apply CreateSchema) ([]LogicalSlot, error)
+}
+
+// IdleSessionCloser is a [Server] that closes idle sessions by the clock that skips.
+type IdleSessionCloser interface {
+	// IdleTimeout returns how long a new session may be idle, unless it sets a timeout of its own.
+	IdleTimeout(ctx context.Context) (time.Duration, error)
 }
 
 // ManyRows is the size from which a table or a result is too large to be read or changed all the time.

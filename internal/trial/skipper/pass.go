@@ -37,6 +37,7 @@ func (s *Skipper) canPass(ctx context.Context, d time.Duration, fits func(outloo
 	}
 	s.turn.Lock()
 	defer s.turn.Unlock()
+	s.learnIdleTimeout(ctx, d)
 	if s.isNeverIdle || !s.Stack.Clock.CanAdvance(d) || !fits(s.usualRoom()) {
 		return false
 	}

@@ -56,8 +56,12 @@ type Skipper struct {
 	isNeverIdle bool
 	// hasForkedWorker is true if the target had such a process when it was last seen asleep.
 	hasForkedWorker bool
-	window          duplicateWindow
-	passage         outlook.Passage
+	// idleTimeout is how long the database keeps an idle session. It is 0 while no such timeout is known.
+	idleTimeout time.Duration
+	// longestCheckedWait is the longest wait before which the skipper has asked for that timeout.
+	longestCheckedWait time.Duration
+	window             duplicateWindow
+	passage            outlook.Passage
 }
 
 // New returns the skipper of a trial whose processes start on the stack's clock.
@@ -104,6 +108,7 @@ func (s *Skipper) SkipAtMost(ctx context.Context, step time.Duration) (bool, err
 }
 
 func (s *Skipper) stepIfIdle(ctx context.Context, step time.Duration) (bool, error) {
+	s.learnIdleTimeout(ctx, step)
 	if step = min(step, s.room().Now); step == 0 || !s.Stack.Clock.CanAdvance(step) {
 		return false, nil
 	}
@@ -157,9 +162,7 @@ func (s *Skipper) room() wire.SkipRoom {
 	if !s.isIdle(room) {
 		room.Now = 0
 	}
-	if s.hasForkedWorker {
-		room.Now = min(room.Now, maxStepOfWorker)
-	}
+	room.Now = s.limitStep(room.Now)
 	return room
 }
 
@@ -198,20 +201,6 @@ func (s *Skipper) isTargetAsleep() bool {
 		s.hasForkedWorker = s.target.HasForkedWorker()
 	}
 	return s.checkProcesses(family) && isAsleep && !clock.WaitsInRealTime(&s.target)
-}
-
-// maxStepOfWorker keeps a master, such as that of gunicorn or puma, from missing the heartbeats of its workers. It would replace
-// them, and that restart would hide a stall.
-const maxStepOfWorker = 5 * time.Second
-
-// usualRoom returns the steps that the target's connections and processes bear when nothing is in flight.
-func (s *Skipper) usualRoom() outlook.ClockRoom {
-	connections := s.Board.SkipRoom(s.isOnClock)
-	room := outlook.ClockRoom{LongestStep: connections.Usual, AreStepsSlow: connections.HasLongPoll}
-	if s.hasForkedWorker {
-		room.LongestStep = min(room.LongestStep, maxStepOfWorker)
-	}
-	return room
 }
 
 // checkProcesses puts the run on the real clock if one of the target's sleeping processes would not follow a skip.

@@ -146,6 +146,15 @@ func (s *Server) CheckSettings(ctx context.Context, settings map[string]string) 
 	return nil
 }
 
+// IdleTimeout implements [database.IdleSessionCloser]. A client's kind decides which of the two settings it gets.
+func (s *Server) IdleTimeout(ctx context.Context) (time.Duration, error) {
+	var seconds int64
+	if err := s.admin.QueryRowContext(ctx, "SELECT LEAST(@@global.wait_timeout, @@global.interactive_timeout)").Scan(&seconds); err != nil {
+		return 0, fmt.Errorf("ask %s for its wait_timeout: %w", s.Descriptor().DisplayName, err)
+	}
+	return time.Duration(seconds) * time.Second, nil
+}
+
 // Restart also goes on reading the log, before any client can commit again.
 func (s *Server) Restart(ctx context.Context) error {
 	if err := s.Handle.Restart(ctx); err != nil {

@@ -1,6 +1,7 @@
 """A correct service on MySQL whose addresses are in its source. Its table of orders has the name of its database.
 
 It needs nats.py from the example shop, and uses the program mariadb as its driver.
+With the argument stale-snapshot, its relay sees only the rows that existed at its start.
 """
 import json
 import os
@@ -61,8 +62,7 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(answer)
 
 
-def relay():
-    own = Connection("order")
+def relay(own: Connection) -> None:
     try:
         broker = nats.Client("nats://localhost:4222")
         while True:
@@ -78,5 +78,8 @@ db = Connection()
 db.run(SCHEMA)
 if not db.run("SELECT 1 FROM information_schema.tables WHERE table_schema = 'order' AND table_name = 'order'"):
     sys.exit("the catalog does not list the table")
-threading.Thread(target=relay, daemon=True).start()
+own = Connection("order")
+if "stale-snapshot" in sys.argv:
+    own.run("START TRANSACTION WITH CONSISTENT SNAPSHOT")
+threading.Thread(target=relay, args=[own], daemon=True).start()
 HTTPServer(("", 8080), Handler).serve_forever()

@@ -1,0 +1,47 @@
+package skipper
+
+import (
+	"context"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/servers/database"
+)
+
+// maxStepOfWorker keeps a master, such as that of gunicorn or puma, from missing the heartbeats of its workers. It would replace
+// them, and that restart would hide a stall.
+const maxStepOfWorker = 5 * time.Second
+
+// usualRoom returns the steps that the target's connections and processes bear when nothing is in flight.
+func (s *Skipper) usualRoom() outlook.ClockRoom {
+	connections := s.Board.SkipRoom(s.isOnClock)
+	return outlook.ClockRoom{LongestStep: s.limitStep(connections.Usual), AreStepsSlow: connections.HasLongPoll}
+}
+
+// limitStep applies the limits that the traffic does not show.
+func (s *Skipper) limitStep(step time.Duration) time.Duration {
+	if s.hasForkedWorker {
+		step = min(step, maxStepOfWorker)
+	}
+	if s.idleTimeout > 0 { // a longer step would end a busy session, and the new session would hide a stall
+		step = min(step, s.idleTimeout/2)
+	}
+	return step
+}
+
+// learnIdleTimeout asks the server before each wait that is longer than all earlier ones, because the target may set that timeout too.
+func (s *Skipper) learnIdleTimeout(ctx context.Context, wait time.Duration) {
+	server, ok := s.Stack.Database.(database.IdleSessionCloser)
+	if !ok || wait <= s.longestCheckedWait {
+		return
+	}
+	// After an error, the next step asks again. The trial's own queries report a server that stays broken.
+	_, _ = s.Uptime.TryUse(ctx, func(ctx context.Context) error {
+		timeout, err := server.IdleTimeout(ctx)
+		if err == nil {
+			s.idleTimeout, s.longestCheckedWait = timeout, wait
+		}
+		return err
+	}, faults.Postgres)
+}
