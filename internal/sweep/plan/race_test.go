@@ -4,9 +4,11 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -148,6 +150,37 @@ func TestTheFirstCommitLandsWhileTheRelayStarts(t *testing.T) {
 			if err := cell.Scenario.Validate(); err != nil {
 				t.Error(err)
 			}
+		}
+	}
+}
+
+// A relay inside the app may mark the early order while the late one is still open.
+func TestAMarkIsNotTakenForTheLateCommit(t *testing.T) {
+	for _, marker := range []string{"app.0", "app.1"} {
+		h := newTape("app")
+		var commits []history.Commit
+		place := func(order, app string) {
+			h.add(properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: order, Instance: app}})
+		}
+		commit := func(app, label string, n int, order string) {
+			at := len(h.events)
+			commits = append(commits, history.Commit{At: time.Duration(at), Rows: []history.Changed{{Table: "outbox", Orders: []string{order}}}})
+			h.exchange(app+"/postgres", at, 1, label, n, "commit", true)
+		}
+		place("o1", "app.0")
+		commit("app.0", "commit", 1, "o1")
+		place("o2", "app.0")
+		place("o3", "app.1")
+		commit("app.1", "commit", 1, "o3")
+		commit(marker, "update outbox", 1, "o3")
+		commit("app.0", "commit", 2, "o2")
+		h.add(properties.Event{Kind: properties.KindLedger, Ledger: &history.Ledger{Name: history.LedgerCommits, Final: true, Commits: commits}})
+		for i := range h.events {
+			h.events[i].At = time.Duration(i)
+		}
+		late, early := parseRecording(overlapRecording(h)).overlapCommits()
+		if late.Before.String() != `app.0/postgres "commit" #2 before` || early.Before.String() != `app.1/postgres "commit" #1 before` {
+			t.Errorf("%s marks: the late commit is %s, and the early one %s", marker, late.Before, early.Before)
 		}
 	}
 }

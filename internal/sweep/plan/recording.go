@@ -217,6 +217,18 @@ func (r *parsedRun) overlapStartIndex() int {
 	return r.steps[i].startIndex
 }
 
+// skipOtherOrders returns the history index from which to look for the commit of a call. That need not be the app's next commit,
+// because a relay inside the app may mark another order first.
+func (r *parsedRun) skipOtherOrders(callIndex int) int {
+	view := r.traffic.View
+	for _, tx := range view.Commits() {
+		if tx.Names(view.Events[callIndex].Call.Order) && tx.CommittedBy.ArrivedFrom(faults.App) {
+			return max(callIndex, view.IndexOf(tx.CommittedBy.Request))
+		}
+	}
+	return callIndex
+}
+
 // overlapCommits returns the commits of the two orders of the overlap run. The late commit belongs to the order
 // that began first. Both results are nil for any other run. A result is also nil if the app does not commit that
 // transaction itself.
@@ -226,10 +238,10 @@ func (r *parsedRun) overlapCommits() (late, early *history.CommitPoints) {
 		return nil, nil
 	}
 	lateApp := view.Events[start].Call.Instance
-	late = r.traffic.NextCommit(start, lateApp)
+	late = r.traffic.NextCommit(r.skipOtherOrders(start), lateApp)
 	for _, e := range view.Calls {
 		if i := r.traffic.View.IndexOf(e); i > start && e.Call.Instance != lateApp {
-			return late, r.traffic.NextCommit(i, e.Call.Instance)
+			return late, r.traffic.NextCommit(r.skipOtherOrders(i), e.Call.Instance)
 		}
 	}
 	return late, nil
@@ -240,7 +252,7 @@ func (r *parsedRun) commitOfSecondStep() *history.CommitPoints {
 	if len(r.steps) < 2 {
 		return nil
 	}
-	return r.traffic.NextCommit(r.steps[1].startIndex, "")
+	return r.traffic.NextCommit(r.skipOtherOrders(r.steps[1].startIndex), "")
 }
 
 // firstFiredFault returns the link on which the first fault fired, and the fault's index in the history. For a
