@@ -20,19 +20,6 @@ type blackHole struct {
 	client netip.Addr
 }
 
-// openBlackHole opens a black hole on the connection between two IPv4 addresses, whose end at proxy belongs to this
-// process. It returns nil if the connection has ended.
-func openBlackHole(proxy, client netip.AddrPort) (*blackHole, error) {
-	if !proxy.Addr().Is4() || !client.Addr().Is4() {
-		return nil, fmt.Errorf("the connection from %s to %s is not one of IPv4", client, proxy)
-	}
-	fd, isFound, err := duplicateSocket(proxy, client)
-	if !isFound {
-		return nil, err
-	}
-	return newBlackHole(fd, client.Addr())
-}
-
 // openBlackHoleOn opens a black hole on the proxy's end of a connection. It returns nil if that end is closed.
 func openBlackHoleOn(socket *net.TCPConn) (*blackHole, error) {
 	raw, err := socket.SyscallConn()
@@ -86,25 +73,6 @@ func (h *blackHole) setKey(key string) error {
 // close lets packets pass again, so that the client is told when the proxy closes the socket.
 func (h *blackHole) close() error { return errors.Join(h.setKey(""), unix.Close(h.fd)) }
 
-// duplicateSocket returns a new descriptor for a socket of this process.
-func duplicateSocket(local, peer netip.AddrPort) (fd int, isFound bool, err error) {
-	original, isFound, err := findSocket(local, peer)
-	if !isFound {
-		return 0, false, err
-	}
-	// Toxiproxy may close the socket at any time, and another file may then get its number.
-	switch fd, err := unix.FcntlInt(uintptr(original), unix.F_DUPFD_CLOEXEC, 0); {
-	case errors.Is(err, unix.EBADF):
-	case err != nil:
-		return 0, false, fmt.Errorf("duplicate a socket: %w", err)
-	case isSocketBetween(fd, local, peer):
-		return fd, true, nil
-	default:
-		_ = unix.Close(fd) // the file stays open for its owner
-	}
-	return 0, false, nil
-}
-
 // tryBlackHole opens a black hole on a loopback connection, and checks that no byte crosses it in either direction. A
 // kernel that only emulates Linux may accept the socket option and ignore it.
 func tryBlackHole() (err error) {
@@ -119,9 +87,9 @@ func tryBlackHole() (err error) {
 	}
 	defer client.Close()
 	defer proxy.Close()
-	hole, err := openBlackHole(addrPortOf(proxy.LocalAddr()), addrPortOf(client.LocalAddr()))
-	if hole == nil {
-		return cmp.Or(err, errors.New("the process's sockets are not listed in /proc/self/fd"))
+	hole, err := openBlackHoleOn(proxy)
+	if err != nil {
+		return err
 	}
 	defer func() { err = errors.Join(err, hole.close()) }()
 	for _, end := range []*net.TCPConn{client, proxy} {

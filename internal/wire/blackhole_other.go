@@ -5,13 +5,10 @@ package wire
 import (
 	"errors"
 	"net"
-	"net/netip"
 )
 
 // blackHole exists only on Linux.
 type blackHole struct{}
-
-func openBlackHole(_, _ netip.AddrPort) (*blackHole, error) { return nil, tryBlackHole() }
 
 func openBlackHoleOn(*net.TCPConn) (*blackHole, error) { return nil, tryBlackHole() }
 

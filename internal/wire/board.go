@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/backlog"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/internal/wire/tlsend"
 )
@@ -52,12 +53,13 @@ type Options struct {
 type Board struct {
 	options              Options
 	toxiproxyServer      *toxiproxy.ApiServer
-	setupMu              sync.Mutex     // held by Link and Close while they start or stop proxies
-	forwardingGoroutines sync.WaitGroup // the goroutines that forward bytes, two for each connection
-	acceptingGoroutines  sync.WaitGroup // one for each link with a listener of its own
-	faultTimers          sync.WaitGroup // the timers of faults that fire later
-	tlsArrivalCount      atomic.Int64   // the reads from clients that are offered TLS; a handshake reaches no link
-	checkSilence         func() error   // [CheckSilence], which runs when the first silence fault fires
+	setupMu              sync.Mutex      // held by Link and Close while they start or stop proxies
+	forwardingGoroutines sync.WaitGroup  // the goroutines that forward bytes, two for each connection
+	acceptingGoroutines  sync.WaitGroup  // one for each link with a listener of its own
+	faultTimers          sync.WaitGroup  // the timers of faults that fire later
+	tlsArrivalCount      atomic.Int64    // the reads from clients that are offered TLS; a handshake reaches no link
+	ownBacklog           backlog.Tracker // that of the links' listeners
+	checkSilence         func() error    // [CheckSilence], which runs when the first silence fault fires
 
 	mu                 sync.Mutex // guards the fields below, and every link and connection
 	closed             bool
@@ -70,8 +72,9 @@ type Board struct {
 	serverFaults       []*armedFault // the faults on a server that have fired and are not healed
 	triggers           triggerIndex
 	messageHolds       []*MessageHold
-	blackHoles         []*blackHole   // they stay open until Close
-	clientsWithoutLink []*tlsend.Conn // see [Board.OfferTLS]
+	blackHoles         []*blackHole       // they stay open until Close
+	otherBacklogs      []*backlog.Tracker // see [Board.WatchBacklog]
+	clientsWithoutLink []*tlsend.Conn     // see [Board.OfferTLS]
 }
 
 // New returns a Board that has no proxies yet. The caller must close it.
@@ -128,9 +131,7 @@ func (b *Board) Close() error {
 			c.keepServerSideOpen, c.keepClientSideOpen = false, false
 			c.breakConnection()
 			c.wakeForwarders() // wake dead connections too, so that they stop writing
-			if c.handed != nil {
-				handed = append(handed, c.handed)
-			}
+			handed = append(handed, c.handed)
 		}
 	}
 	for _, f := range b.faults {

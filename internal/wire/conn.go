@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"net/netip"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -11,12 +10,11 @@ import (
 
 // conn is one proxied connection. Board.mu guards all its fields.
 type conn struct {
-	board      *Board
-	link       *link
-	id         int
-	clientAddr netip.AddrPort
-	handed     *handedConn // nil unless the connection came through an [Entrance]
-	upstream   string      // the address of the server
+	board    *Board
+	link     *link
+	id       int
+	handed   *handedConn
+	upstream string // the address of the server
 
 	codec           frame.Conversation // nil if the link's traffic is not decoded
 	rewriter        frame.Rewriter     // the same object as codec, if that codec also rewrites the traffic
@@ -48,16 +46,15 @@ type conn struct {
 	hasServerSpoken   bool
 	skippedWhileQuiet time.Duration // how far the client's clock has skipped since the server's last bytes
 	pollLimit         time.Duration // how long the server may hold a poll, or 0 for as long as the client asks
-	// clientBytes counts what the proxy has taken from the client and given out for it. countClientBytes is nil until it is needed.
-	clientBytes      byteCounts
-	countClientBytes func() byteCounts
+	// clientBytes counts what the proxy has taken from the client and given out for it.
+	clientBytes byteCounts
 }
 
 func (l *link) newConn() *conn {
 	b := l.board
 	b.connCount++
 	c := &conn{
-		board: b, link: l, id: b.connCount, clientAddr: l.latestClientAddr, upstream: l.proxy.Upstream,
+		board: b, link: l, id: b.connCount, upstream: l.proxy.Upstream,
 		openRequestsByID:  make(map[uint64]*exchange),
 		numbering:         numbering{linkAndRoleCounters: l.requestCounters},
 		runningForwarders: 2,

@@ -31,6 +31,7 @@ func socketless(tb testing.TB) (do func()) {
 	if err := b.network.add(l); err != nil {
 		tb.Fatal(err)
 	}
+	l.accept(&handedConn{})
 	up, down := l.attachConnDirection(frame.FromClient), l.attachConnDirection(frame.FromServer)
 	pass := func(h *connDirection, p []byte) {
 		b.mu.Lock()

@@ -21,10 +21,11 @@ func (b *Board) NewEntrance(name faults.Link, addr, upstream string, protocol Pr
 	return Entrance{l}, err
 }
 
-// handedConn holds the two ends of a connection that came through an [Entrance].
+// handedConn holds the two ends of a connection.
 type handedConn struct {
-	client net.Conn
-	server io.Closer
+	client       net.Conn
+	server       io.ReadWriteCloser
+	serverSocket *net.TCPConn // nil for a connection of [Entrance.Join]
 }
 
 func (h handedConn) close() { _, _ = h.client.Close(), h.server.Close() }
@@ -57,15 +58,17 @@ func (e Entrance) Admit(client net.Conn, firstBytes []byte, wrap func(server net
 	if wrap != nil {
 		server = wrap(socket)
 	}
-	l.startHandedConn(client, firstBytes, server, upstream)
+	l.startHandedConn(&handedConn{client, server, socket.(*net.TCPConn)}, firstBytes, upstream)
 }
 
 // Join puts the proxy between two ends that the harness itself holds, and closes both in the end. The link's codec must
 // be a [frame.Heartbeater], because such a connection has no socket that could be made silent.
-func (e Entrance) Join(client, server net.Conn) { e.link.startHandedConn(client, nil, server, "") }
+func (e Entrance) Join(client, server net.Conn) {
+	e.link.startHandedConn(&handedConn{client: client, server: server}, nil, "")
+}
 
-func (l *link) startHandedConn(client net.Conn, firstBytes []byte, server io.ReadWriteCloser, upstream string) {
-	b, handed := l.board, &handedConn{client, server}
+func (l *link) startHandedConn(handed *handedConn, firstBytes []byte, upstream string) {
+	b, server := l.board, handed.server
 	b.setupMu.Lock() // the two directions of a connection must start one after the other, and not during Close
 	defer b.setupMu.Unlock()
 	b.mu.Lock()

@@ -1,15 +1,15 @@
 package wire
 
 import (
+	"errors"
 	"fmt"
 	"net"
-	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	toxiproxy "github.com/Shopify/toxiproxy/v2"
 	"github.com/Shopify/toxiproxy/v2/stream"
-	"github.com/rs/zerolog"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
@@ -34,7 +34,7 @@ type link struct {
 	board           *Board
 	name            faults.Link
 	proxy           *toxiproxy.Proxy
-	listener        net.Listener // nil unless it stands in for the proxy's own, see [link.listen]
+	listener        net.Listener // nil for an [Entrance]
 	newCodec        Protocol
 	upstream        string        // the address to which new connections go
 	redirected      chan struct{} // not nil while a [Redirection] holds them
@@ -42,14 +42,13 @@ type link struct {
 	requestCounters linkAndRoleCounters
 
 	conns                     map[*conn]struct{}
-	connBeingAccepted         *conn          // a new connection for which Toxiproxy has started only one direction so far
-	latestClientAddr          netip.AddrPort // the address of the client that Toxiproxy accepted last
-	activeHangCount           int            // the number of hang faults in effect
-	pendingCutAndSilenceCount int            // the number of cut and silence faults that have fired but not yet taken full effect
-	activeOutageCount         int            // outages in progress, during which new connections are closed
-	undecodableConnCount      int            // the number of connections that the codec has failed to decode so far
-	isHeldAtRest              bool           // see [Board.HoldLinkAtRest]
-	lastingRefusals           []*armedFault  // the refusals that have fired and may hit further requests
+	connBeingAccepted         *conn         // a new connection for which Toxiproxy has started only one direction so far
+	activeHangCount           int           // the number of hang faults in effect
+	pendingCutAndSilenceCount int           // the number of cut and silence faults that have fired but not yet taken full effect
+	activeOutageCount         int           // outages in progress, during which new connections are closed
+	undecodableConnCount      int           // the number of connections that the codec has failed to decode so far
+	isHeldAtRest              bool          // see [Board.HoldLinkAtRest]
+	lastingRefusals           []*armedFault // the refusals that have fired and may hit further requests
 	backendIDs                []uint64
 }
 
@@ -78,6 +77,34 @@ func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Proto
 	return l.proxy.Listen, nil
 }
 
+// listen starts the link's proxy. Toxiproxy's own listener keeps its sockets to itself, but TLS, a silence and the clock need them.
+func (l *link) listen() (err error) {
+	const acceptRetryDelay = 10 * time.Millisecond
+	if l.listener, err = l.board.ownBacklog.Listen("tcp", l.proxy.Listen); err != nil {
+		return err
+	}
+	l.proxy.Listen = l.listener.Addr().String()
+	l.board.acceptingGoroutines.Go(func() {
+		for {
+			switch client, err := l.listener.Accept(); {
+			case err == nil:
+				Entrance{l}.Admit(client, nil, nil) // one at a time, so that the connections keep their order
+			case errors.Is(err, net.ErrClosed):
+				return
+			default: // a lack of file descriptors lasts until another connection ends
+				time.Sleep(acceptRetryDelay)
+			}
+		}
+	})
+	return nil
+}
+
+func (l *link) stopListening() {
+	if l.listener != nil {
+		_ = l.listener.Close() // only a second call fails
+	}
+}
+
 // addLink creates a link whose proxy does not listen yet, and adds it to the Board.
 func (b *Board) addLink(name faults.Link, listen, upstream string, protocol Protocol) (*link, error) {
 	if name.Index == faults.Any || name.Role == "" || name.Server == "" {
@@ -85,7 +112,6 @@ func (b *Board) addLink(name faults.Link, listen, upstream string, protocol Prot
 	}
 	l := &link{board: b, name: name, newCodec: protocol, upstream: upstream, conns: make(map[*conn]struct{})}
 	l.proxy = toxiproxy.NewProxy(b.toxiproxyServer, name.String(), listen, upstream)
-	l.proxy.Logger = new(zerolog.New(acceptLog{l}).Level(zerolog.InfoLevel))
 	for _, dir := range []stream.Direction{stream.Upstream, stream.Downstream} {
 		w, err := l.proxy.Toxics.AddToxicJson(strings.NewReader(
 			fmt.Sprintf(`{"type": %q, "stream": %q}`, toxicType, dir)))
@@ -106,17 +132,13 @@ func (b *Board) addLink(name faults.Link, listen, upstream string, protocol Prot
 	return l, b.network.add(l)
 }
 
-// attachConnDirection returns the state of one direction of a connection. The call for the first direction creates the
-// connection.
+// attachConnDirection returns the state of one direction of the connection that is being accepted.
 func (l *link) attachConnDirection(dir frame.Direction) *connDirection {
 	b := l.board
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.forwardingGoroutines.Add(1)
 	if dir == frame.FromClient {
-		if l.connBeingAccepted == nil { // an [Entrance] brings its own
-			l.accept(nil)
-		}
 		return &l.connBeingAccepted.toServer
 	}
 	c := l.connBeingAccepted

@@ -1,11 +1,11 @@
 package wire
 
 import (
+	"net"
 	"testing"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
 // Toxiproxy runs the client's direction before it starts the server's. The test stands still between the two.
@@ -28,10 +28,10 @@ func TestALastingFaultCoversAConnectionFromItsFirstByte(t *testing.T) {
 			c.ask("select") // a reply shows that this connection has both directions
 			c.send("publish")
 			tr.wait()
-			h := tr.network.linksByName[broker].attachConnDirection(frame.FromClient)
-			defer h.conn.markForwarderFinished()
+			client, server := net.Pipe()
 			tr.Board.mu.Lock()
 			defer tr.Board.mu.Unlock()
+			h := &tr.network.linksByName[broker].accept(&handedConn{client: client, server: server}).toServer
 			h.bufferReceivedBytes(pack("publish"))
 			if got := h.planNextWrite().bytes; len(got) > 0 != test.isForwarded {
 				t.Errorf("the server gets %q", got)

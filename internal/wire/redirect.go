@@ -47,14 +47,6 @@ func (r *Redirection) CloseOldConns(ids []int) {
 	}
 }
 
-// chooseUpstream tells Toxiproxy where the connection that it has just accepted goes. It runs on the one goroutine that
-// reads that address, because Toxiproxy's own way to change it closes every connection. The caller must hold Board.mu.
-func (l *link) chooseUpstream() {
-	if upstream := l.awaitUpstream(); l.proxy.Upstream != upstream {
-		l.proxy.Upstream = upstream
-	}
-}
-
 // awaitUpstream returns the address to which a new connection goes. The caller must hold Board.mu, which is released while
 // a [Redirection] holds the connection.
 func (l *link) awaitUpstream() string {

@@ -28,11 +28,9 @@ func (h *connDirection) reportSent(w *queuedFrame, e frame.Event) {
 	if c.board.options.OnSent == nil {
 		return
 	}
-	port := int(c.clientAddr.Port())
-	if c.handed != nil {
-		if addr, ok := c.handed.client.RemoteAddr().(*net.TCPAddr); ok {
-			port = addr.Port
-		}
+	var port int
+	if addr, ok := c.handed.client.RemoteAddr().(*net.TCPAddr); ok {
+		port = addr.Port
 	}
 	end := min(h.queuedBytes, len(h.buffer))
 	tail := h.buffer[end-min(end, w.bytesLeftToForward, tailBytes) : end]

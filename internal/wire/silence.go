@@ -1,10 +1,8 @@
 package wire
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
@@ -53,7 +51,7 @@ func (l *link) silenceOpenConns() (silencedConns, error) {
 		if h, ok := c.codec.(frame.Heartbeater); ok && h.Heartbeats() {
 			continue
 		}
-		hole, err := c.openBlackHole()
+		hole, err := openBlackHoleOn(c.handed.socket())
 		if err != nil {
 			return silencedConns{}, fmt.Errorf("a connection of %s could not be made silent: %w", l.name, errors.Join(err, closeBlackHoles(holes)))
 		}
@@ -69,15 +67,6 @@ func (l *link) silenceOpenConns() (silencedConns, error) {
 	return s, nil
 }
 
-// openBlackHole returns nil if the connection has ended.
-func (c *conn) openBlackHole() (*blackHole, error) {
-	if c.handed != nil { // its addresses would not identify it, because another namespace may have the same
-		return openBlackHoleOn(c.handed.socket())
-	}
-	proxy, _ := netip.ParseAddrPort(c.link.proxy.Listen) // openBlackHole refuses an invalid address
-	return openBlackHole(proxy, c.clientAddr)
-}
-
 func closeBlackHoles(holes []*blackHole) (err error) {
 	for _, hole := range holes {
 		err = errors.Join(err, hole.close())
@@ -90,21 +79,4 @@ func (s silencedConns) endSilence() {
 		c.keepServerSideOpen = false
 		c.keepClientSideOpen = c.keepClientSideOpen && slices.Contains(s.connsWithoutHeartbeat, c)
 	}
-}
-
-// acceptLog is the destination of a proxy's log, in which alone Toxiproxy reveals the address of a client. Toxiproxy
-// logs that address before it connects to the server, and accepts no other client in between.
-type acceptLog struct{ link *link }
-
-func (a acceptLog) Write(entry []byte) (int, error) {
-	var fields struct {
-		Client netip.AddrPort `json:"client"`
-	}
-	if json.Unmarshal(entry, &fields) == nil && fields.Client.IsValid() {
-		a.link.board.mu.Lock()
-		defer a.link.board.mu.Unlock()
-		a.link.latestClientAddr = fields.Client
-		a.link.chooseUpstream()
-	}
-	return len(entry), nil
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/backlog"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
@@ -28,7 +29,10 @@ type SkipRoom struct {
 }
 
 // byteCounts holds the totals of one end of a connection.
-type byteCounts struct{ received, sent uint64 }
+type byteCounts struct {
+	received, sent uint64
+	isSentKnown    bool // false if the kernel does not count those bytes
+}
 
 func (c *conn) noteArrival(dir frame.Direction, length int) {
 	c.board.arrivalCount++
@@ -66,18 +70,25 @@ func nextPollLimit(last time.Duration, hasHeldUpClock bool) time.Duration {
 	return 2 * last
 }
 
-// hasBytesInTransit reports whether bytes lie between the client and the proxy: in the socket, or in Toxiproxy's goroutines.
+// hasBytesInTransit reports whether bytes are on their way through the proxy: in a socket, or in Toxiproxy's goroutines.
 // On a busy machine they lie there for milliseconds, in which the client sleeps and no request seems to be open.
 func (c *conn) hasBytesInTransit() bool {
+	if !c.hasServerSpoken && !c.toClient.senderClosed && countBytesOn(c.handed.serverSocket).received > 0 { // no request awaits a greeting
+		return true
+	}
 	if plain := c.tlsEnd(); plain != nil {
 		return c.hasTLSBytesInTransit(plain)
 	}
-	if c.countClientBytes == nil {
-		c.countClientBytes = c.newByteCounter()
-	}
-	kernel := c.countClientBytes() // a kernel that does not count returns zeros
+	kernel := countBytesOn(c.handed.socket()) // a kernel that does not count returns zeros
 	isRequestUnread := !c.toServer.senderClosed && kernel.received > c.clientBytes.received
-	return isRequestUnread || kernel.sent > 0 && kernel.sent < c.clientBytes.sent
+	return isRequestUnread || kernel.isSentKnown && kernel.sent < c.clientBytes.sent
+}
+
+// WatchBacklog keeps the clock from skipping while a connection is on its way to an [Entrance].
+func (b *Board) WatchBacklog(t *backlog.Tracker) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.otherBacklogs = append(b.otherBacklogs, t)
 }
 
 // SkipRoom returns the room for a skip of the instances for which isOnClock is true.
@@ -85,7 +96,7 @@ func (b *Board) SkipRoom(isOnClock func(faults.Instance) bool) SkipRoom {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	room := SkipRoom{Now: math.MaxInt64, Usual: math.MaxInt64, Arrivals: b.arrivalCount + b.connCount + int(b.tlsArrivalCount.Load())}
-	if slices.ContainsFunc(b.clientsWithoutLink, isBehind) {
+	if b.ownBacklog.HasWork() || slices.ContainsFunc(b.otherBacklogs, (*backlog.Tracker).HasWork) || slices.ContainsFunc(b.clientsWithoutLink, isBehind) {
 		room.Now = 0
 	}
 	for _, l := range b.network.linksByName {

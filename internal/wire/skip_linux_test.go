@@ -21,15 +21,32 @@ func TestARequestThatTheProxyHasNotReadKeepsTheClockReal(t *testing.T) {
 	for _, addr := range []string{listenerAddr, admitOne(t, board, s, newCodec)} {
 		c := dial(t, addr)
 		mayRead <- struct{}{}
-		if c.ask("hello"); board.SkipRoom(everyInstance).Now == 0 {
-			t.Error("a connection whose bytes have all arrived keeps the clock real")
-		}
+		c.ask("hello")
+		awaitRoom(t, board)
 		if c.send("claim"); board.SkipRoom(everyInstance).Now != 0 {
 			t.Error("the clock may skip although a request waits for the proxy")
 		}
 		mayRead <- struct{}{}
 		c.want("+")
 	}
+}
+
+// The kernel has completed the connect, and the client sleeps, but the proxy has no connection to the server yet.
+func TestAConnectionThatTheProxyHasNotTakenKeepsTheClockReal(t *testing.T) {
+	s, tr := serve(t), newTrial(t)
+	upstream := s.listener.Addr().String()
+	addr, err := tr.Link(relay0, upstream, func() frame.Conversation { return new(simple) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	redirection := tr.BeginRedirection(upstream)
+	c := dial(t, addr)
+	if tr.SkipRoom(everyInstance).Now != 0 {
+		t.Error("the clock may skip although a new connection waits for the proxy")
+	}
+	redirection.Finish(upstream)
+	c.ask("hello")
+	awaitRoom(t, tr.Board)
 }
 
 // admitOne returns an address whose first connection goes through an [Entrance].

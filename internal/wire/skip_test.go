@@ -26,7 +26,18 @@ func dialPaced(t *testing.T, pace frame.Pace) (*trial, *server, *client) {
 	}
 	c := dial(t, addr)
 	c.ask("hello")
+	awaitRoom(t, tr.Board)
 	return tr, s, c
+}
+
+// awaitRoom waits until the clock may skip. The goroutine that has accepted a connection may still be at work after the first answer.
+func awaitRoom(t *testing.T, b *Board) {
+	t.Helper()
+	for end := time.Now().Add(patience); b.SkipRoom(everyInstance).Now == 0; time.Sleep(time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("a connection whose bytes have all arrived keeps the clock real")
+		}
+	}
 }
 
 func TestARequestAtTheServerKeepsTheClockReal(t *testing.T) {

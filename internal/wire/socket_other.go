@@ -4,7 +4,5 @@ package wire
 
 import "net"
 
-// newByteCounter knows no counts. Only Linux has a clock that skips.
-func (*conn) newByteCounter() func() byteCounts { return func() byteCounts { return byteCounts{} } }
-
+// countBytesOn knows no counts. Only Linux has a clock that skips.
 func countBytesOn(*net.TCPConn) byteCounts { return byteCounts{} }

@@ -2,11 +2,9 @@ package wire
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"net"
 	"slices"
-	"time"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/internal/wire/tlsend"
@@ -26,42 +24,8 @@ func (b *Board) OfferTLS(client *net.TCPConn, host string) *tlsend.Conn {
 	return plain
 }
 
-// listen starts the link's proxy. Toxiproxy's own listener keeps its sockets to itself, so it cannot serve TLS.
-func (l *link) listen() (err error) {
-	const acceptRetryDelay = 10 * time.Millisecond
-	if l.board.options.IssueCertificate == nil {
-		return l.proxy.Start()
-	}
-	if l.listener, err = net.Listen("tcp", l.proxy.Listen); err != nil {
-		return err
-	}
-	l.proxy.Listen = l.listener.Addr().String()
-	l.board.acceptingGoroutines.Go(func() {
-		for {
-			switch client, err := l.listener.Accept(); {
-			case err == nil:
-				Entrance{l}.Admit(client, nil, nil) // one at a time, so that the connections keep their order
-			case errors.Is(err, net.ErrClosed):
-				return
-			default: // a lack of file descriptors lasts until another connection ends
-				time.Sleep(acceptRetryDelay)
-			}
-		}
-	})
-	return nil
-}
-
-func (l *link) stopListening() {
-	if l.proxy.Stop(); l.listener != nil {
-		_ = l.listener.Close() // only a second call fails
-	}
-}
-
 // tlsEnd returns nil unless the client is offered TLS.
 func (c *conn) tlsEnd() *tlsend.Conn {
-	if c.handed == nil {
-		return nil
-	}
 	plain, _ := c.handed.client.(*tlsend.Conn)
 	return plain
 }

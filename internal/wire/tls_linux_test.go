@@ -114,11 +114,7 @@ func TestTheClockWaitsForAHandshake(t *testing.T) {
 	if step := <-room; step != 0 {
 		t.Errorf("the clock could skip %v while the client waited for the certificate", step)
 	}
-	for end := time.Now().Add(patience); tr.SkipRoom(everyInstance).Now == 0; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("an idle connection in TLS keeps the clock real")
-		}
-	}
+	awaitRoom(t, tr.Board)
 }
 
 func TestARefusedCertificateIsTheReasonForTheClose(t *testing.T) {

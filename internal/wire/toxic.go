@@ -26,7 +26,7 @@ type toxic struct {
 	dir  frame.Direction
 }
 
-// NewState is called once for each connection of the proxy. Toxiproxy starts the upstream and then the downstream
+// NewState is called once for each connection of the proxy. A link starts the upstream and then the downstream
 // direction of a connection before it accepts the next connection. So two consecutive calls always belong to the
 // same connection.
 func (t *toxic) NewState() any { return t.link.attachConnDirection(t.dir) }

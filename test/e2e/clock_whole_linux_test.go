@@ -154,7 +154,14 @@ func TestTheClockStandsWhileInitDelaysAPublish(t *testing.T) {
 	if err != nil || claim < 0 {
 		t.Fatalf("the relay has not found its row: %v", err)
 	}
-	if skipped, _ := history.SkippedTime(out.History[claim:]); skipped > 0 {
+	delivery := out.History[claim:]
+	if mark := slices.IndexFunc(delivery, func(e history.Event) bool { return e.Wire != nil && e.Wire.Label == "update outbox" }); mark >= 0 {
+		delivery = delivery[:mark] // the relay is idle afterwards, and the loop above may not have ended yet
+	}
+	if skipped, _ := history.SkippedTime(delivery); skipped > 0 {
 		t.Errorf("the clock skipped %v after the relay had found its row", skipped)
+		for _, e := range delivery {
+			t.Logf("%v %s %+v", e.At, e.Kind, e.Wire)
+		}
 	}
 }

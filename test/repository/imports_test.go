@@ -42,7 +42,7 @@ const plainData = "faults internal/spec/... targets harness/scenario"
 var purityRules = []struct{ importers, allowed, reason string }{
 	{"internal/history/outboxrow", "", "the engines make changed rows, and must not come to know the history through them"},
 	{"internal/history/... properties/...", "internal/history/... properties/...", "a history is judged without servers or targets"},
-	{"internal/wire", "internal/wire/frame internal/wire/tlsend", "the proxy injects faults, and knows no target, no history and no protocol"},
+	{"internal/wire", "internal/wire/frame internal/wire/tlsend internal/host/backlog", "the proxy injects faults, and knows no target, no history and no protocol"},
 	{"internal/wire/wiretest", "internal/wire/...", "the tests of all codecs drive a proxy in the same way"},
 	{"internal/wire/...", "internal/wire/frame internal/wire/http1 internal/wire/sqlwire", "a codec is pure, and knows no proxy"},
 	{"internal/servers/database/engines", "internal/host/... internal/wire/... internal/servers/database/...", "the table of engines joins servers and codecs, and does nothing else"},

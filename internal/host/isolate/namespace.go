@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/outboxtest/outboxtest/internal/host/backlog"
 	"github.com/outboxtest/outboxtest/internal/host/isolate/inside"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
@@ -56,12 +57,9 @@ func Open(ctx context.Context, o Options) (*Namespace, error) {
 
 func (n *Namespace) listen(ctx context.Context) error {
 	if socket := n.keeper.mysqlSocket; socket != nil {
-		n.listeners = append(n.listeners, socket)
-		n.router.goroutines.Go(func() {
-			n.router.acceptAt(socket, func(ctx context.Context) (net.Conn, error) {
-				return (&net.Dialer{Control: n.keeper.replaceSocket}).DialContext(ctx, "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(mysqlPort)))
-			})
-		})
+		if err := n.serve(socket, n.forwardToMySQL); err != nil {
+			return err
+		}
 	}
 	config := net.ListenConfig{Control: n.keeper.replaceWithTransparentSocket}
 	queries, err := config.ListenPacket(ctx, "udp4", "127.0.0.1:53")
@@ -75,11 +73,33 @@ func (n *Namespace) listen(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		n.listeners = append(n.listeners, listener)
-		n.router.goroutines.Go(func() { n.router.accept(listener.(*net.TCPListener)) })
+		if err := n.serve(listener, n.router.route); err != nil {
+			return err
+		}
 	}
 	return nil
 }
+
+func (n *Namespace) serve(listener net.Listener, handle func(net.Conn, *backlog.Task)) error {
+	listener, err := n.router.backlog.Watch(listener)
+	if err != nil {
+		return err
+	}
+	n.listeners = append(n.listeners, listener)
+	n.router.goroutines.Go(func() { n.router.serve(listener, handle) })
+	return nil
+}
+
+// forwardToMySQL leads a client of the Unix socket to a TCP address in the namespace. The proxies need a TCP socket to inject their faults.
+func (n *Namespace) forwardToMySQL(client net.Conn, task *backlog.Task) {
+	n.router.forward(client.(stream), nil, func(ctx context.Context) (net.Conn, error) {
+		defer task.End()
+		return (&net.Dialer{Control: n.keeper.replaceSocket}).DialContext(ctx, "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(mysqlPort)))
+	})
+}
+
+// Backlog follows the connections that the namespace has not handed over yet.
+func (n *Namespace) Backlog() *backlog.Tracker { return &n.router.backlog }
 
 func (n *Namespace) loopbackHosts() []string {
 	if n.keeper.hasIPv6 {

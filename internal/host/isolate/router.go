@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/internal/host/backlog"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
@@ -46,8 +47,9 @@ type Routes struct {
 
 // router leads each connection of a namespace to its place, and remembers the attempts.
 type router struct {
-	routes Routes
-	names  nameServer
+	routes  Routes
+	names   nameServer
+	backlog backlog.Tracker
 	// ctx ends when the namespace closes, and with it every connection that has not been handed over.
 	ctx        context.Context
 	goroutines sync.WaitGroup
@@ -56,36 +58,30 @@ type router struct {
 	attempts []Attempt
 }
 
-// accept serves the listener until it is closed.
-func (r *router) accept(listener *net.TCPListener) {
+// serve calls handle for each client of a watched listener, until that is closed.
+func (r *router) serve(listener net.Listener, handle func(net.Conn, *backlog.Task)) {
 	for {
-		client, err := listener.AcceptTCP()
+		client, err := listener.Accept()
 		if err != nil {
 			return
 		}
-		r.goroutines.Go(func() { r.route(client) })
+		task := r.backlog.Begin()
+		r.goroutines.Go(func() {
+			defer task.End()
+			handle(client, task)
+		})
 	}
 }
 
-// acceptAt forwards the clients of a Unix socket to a TCP address in the namespace, until the listener is closed. The proxies
-// need a TCP socket to inject their faults.
-func (r *router) acceptAt(listener *net.UnixListener, dial func(context.Context) (net.Conn, error)) {
-	for {
-		client, err := listener.AcceptUnix()
-		if err != nil {
-			return
-		}
-		r.goroutines.Go(func() { r.forward(client, nil, dial) })
-	}
-}
-
-func (r *router) route(socket *net.TCPConn) {
+// route ends the task before anything that may last as long as the connection.
+func (r *router) route(accepted net.Conn, task *backlog.Task) {
+	socket := accepted.(*net.TCPConn)
 	keepOpen := context.AfterFunc(r.ctx, func() { _ = socket.Close() })
 	defer keepOpen()
 	dialed := socket.LocalAddr().(*net.TCPAddr).AddrPort()
 	a := Attempt{Host: r.names.hostOf(dialed.Addr().Unmap()), Port: int(dialed.Port())}
-	client, isOpen := r.plainTextOf(socket, a)
-	if !isOpen || r.tryDestination(a, client) || r.tryService(a, client) {
+	client, isOpen := r.plainTextOf(socket, a, task)
+	if !isOpen || r.tryDestination(a, client) || r.tryService(a, client, task) {
 		return
 	}
 	isAtApp := r.routes.DialApp != nil && (a.Port == r.routes.AppPort || a.Port == portOf(AppAddr))
@@ -96,7 +92,7 @@ func (r *router) route(socket *net.TCPConn) {
 		if port := strconv.Itoa(a.Port); !isAtApp && port != "5432" && (r.routes.Broker == ProtocolUnknown || port != brokers.Of(string(r.routes.Broker)).DefaultPort) {
 			r.record(a)
 		}
-		if a.Protocol, firstBytes = readProtocol(client); len(firstBytes) == 0 {
+		if a.Protocol, firstBytes = readProtocol(awaitingReader{client, task}); len(firstBytes) == 0 {
 			r.closeUnused(client, a)
 			return
 		}
@@ -116,6 +112,7 @@ func (r *router) route(socket *net.TCPConn) {
 	case "":
 		reset(client)
 	case LedToApp:
+		task.End()
 		r.forward(client, firstBytes, r.routes.DialApp)
 	default:
 		r.routes.HandOver(a, client, firstBytes)
@@ -144,6 +141,19 @@ func (r *router) protocolByAddress(a Attempt) (Protocol, bool) {
 		return protocol, true
 	}
 	return protocolOfSilentClient(a.Host, a.Port)
+}
+
+// awaitingReader keeps the wait for a silent client from counting as work.
+type awaitingReader struct {
+	client io.Reader
+	task   *backlog.Task
+}
+
+func (r awaitingReader) Read(p []byte) (int, error) {
+	if socket, isBare := r.client.(*net.TCPConn); isBare {
+		r.task.Await(socket)
+	}
+	return r.client.Read(p)
 }
 
 // readProtocol reads until the protocol is clear or the client hangs up.

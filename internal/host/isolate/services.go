@@ -5,16 +5,19 @@ import (
 	"net"
 	"regexp"
 	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/host/backlog"
 )
 
 // tryService takes the connection if it is meant for a side service, and reports whether it was.
-func (r *router) tryService(a Attempt, client stream) bool {
+func (r *router) tryService(a Attempt, client stream, task *backlog.Task) bool {
 	i := slices.IndexFunc(r.routes.Services, func(s Service) bool { return slices.Contains(s.Ports, a.Port) || portOf(s.Addr) == a.Port })
 	if i < 0 {
 		return false
 	}
 	switch service := r.routes.Services[i]; service.ProxyAddr {
 	case "":
+		task.End()
 		r.forwardToService(a, client, service)
 	case BrokerAddr:
 		a.Protocol, a.LedTo = r.routes.Broker, LedToBroker

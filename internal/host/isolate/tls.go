@@ -4,6 +4,7 @@ import (
 	"net"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/host/backlog"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
@@ -23,11 +24,12 @@ func (r *router) protocolOfSilentTLSClient(port int) (protocol Protocol, isSilen
 }
 
 // plainTextOf returns false if the connection has ended.
-func (r *router) plainTextOf(socket *net.TCPConn, a Attempt) (stream, bool) {
+func (r *router) plainTextOf(socket *net.TCPConn, a Attempt, task *backlog.Task) (stream, bool) {
 	if r.routes.OfferTLS == nil {
 		return socket, true
 	}
 	client := r.routes.OfferTLS(socket, a.Host)
+	task.End() // whoever offers TLS follows the client from here on
 	if _, isSilent := r.protocolOfSilentTLSClient(a.Port); isSilent && client.ExpectTLS() != nil {
 		r.closeUnused(client, a)
 		return nil, false

@@ -116,6 +116,7 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 	if s.namespace, err = isolate.Open(ctx, isolate.Options{SelfCommand: l.SelfCommand, Guard: l.Guard, Port: s.port, Routes: routes}); err != nil {
 		return fmt.Errorf("isolate %s: %w", spec.Name, err)
 	}
+	s.board.WatchBacklog(s.namespace.Backlog())
 	spec.Launch, spec.Env = s.namespace.Launch, slices.DeleteFunc(spec.Env, isInheritedProxySetting)
 	return nil
 }

@@ -97,6 +97,7 @@ func (l *Launcher) sharedURL(g *Group, stream broker.Stream) (string, error) {
 
 // connectDestination leads the switchboard's connections, and the stream's calls of a consumer, to the group's instances.
 func (g *Group) connectDestination(stream broker.Stream) {
+	g.Board.WatchBacklog(&g.switchboard.backlog)
 	g.switchboard.Connect(g.lines, func(why string, hasHungUp bool) {
 		if !hasHungUp || !g.HasFaults { // a fault may end a process at any moment
 			g.RecordEvent(properties.Event{Kind: properties.KindProblem, Problem: why})

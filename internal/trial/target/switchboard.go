@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/backlog"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
@@ -31,9 +32,10 @@ type switchboardLine struct {
 // safe for concurrent use, and the zero value is ready to use.
 type switchboard struct {
 	goroutines sync.WaitGroup
+	backlog    backlog.Tracker
 
 	mu                  sync.Mutex
-	listenerByLink      map[faults.Link]*net.TCPListener // the shared listener has no instance
+	listenerByLink      map[faults.Link]net.Listener // the shared listener has no instance
 	lines               []switchboardLine
 	reportUnknownCaller func(why string, hasHungUp bool)
 }
@@ -47,12 +49,12 @@ func (s *switchboard) Addr(id faults.Link) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.listenerByLink[id] == nil {
-		listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+		listener, err := s.backlog.Listen("tcp4", "127.0.0.1:0")
 		if err != nil {
 			return "", fmt.Errorf("listen for the connections to the destination: %w", err)
 		}
 		if s.listenerByLink == nil {
-			s.listenerByLink = map[faults.Link]*net.TCPListener{}
+			s.listenerByLink = map[faults.Link]net.Listener{}
 		}
 		s.listenerByLink[id] = listener
 		s.goroutines.Go(func() { s.accept(listener, id) })
@@ -90,13 +92,13 @@ func (s *switchboard) Close() (err error) {
 	return err
 }
 
-func (s *switchboard) accept(listener *net.TCPListener, dialled faults.Link) {
+func (s *switchboard) accept(listener net.Listener, dialled faults.Link) {
 	for {
-		client, err := listener.AcceptTCP()
+		client, err := listener.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return
 		} else if err == nil {
-			s.route(client, dialled) // one at a time, so that the connections keep their order
+			s.route(client.(*net.TCPConn), dialled) // one at a time, so that the connections keep their order
 		}
 	}
 }
