@@ -152,6 +152,8 @@ type awaitingReader struct {
 func (r awaitingReader) Read(p []byte) (int, error) {
 	if socket, isBare := r.client.(*net.TCPConn); isBare {
 		r.task.Await(socket)
+	} else {
+		r.task.End() // whoever offers TLS follows a client that speaks first
 	}
 	return r.client.Read(p)
 }

@@ -29,8 +29,11 @@ func (r *router) plainTextOf(socket *net.TCPConn, a Attempt, task *backlog.Task)
 		return socket, true
 	}
 	client := r.routes.OfferTLS(socket, a.Host)
-	task.End() // whoever offers TLS follows the client from here on
-	if _, isSilent := r.protocolOfSilentTLSClient(a.Port); isSilent && client.ExpectTLS() != nil {
+	if _, isSilent := r.protocolOfSilentTLSClient(a.Port); !isSilent {
+		return client, true
+	}
+	task.End() // whoever offers TLS follows a client that speaks first
+	if client.ExpectTLS() != nil {
 		r.closeUnused(client, a)
 		return nil, false
 	}
