@@ -31,6 +31,8 @@ type pairSetup struct {
 	points string
 	// rounds is how often the mutant gets the cells, if timing decides which message a cell delays.
 	rounds int
+	// usesCellsOfTwin is for a mutant whose bug is a race, which a busy machine can show in the recorded run already.
+	usesCellsOfTwin bool
 }
 
 func pairSetups() map[string]pairSetup {
@@ -48,6 +50,7 @@ func pairSetups() map[string]pairSetup {
 		"regrouped-batch":        {violates: properties.AppliedOnce, orders: 3},
 		"expired-claim":          {violates: properties.AppliedOnce},
 		"slow-publish":           {broker: brokers.Kafka},
+		"slow-route":             {usesCellsOfTwin: true},
 		"slow-effect":            {violates: properties.AppliedOnce, orders: 3, rounds: 10},
 		"long-transaction":       {vary: addSchema(lookBackSchema)},
 		"lingering-session":      {violates: properties.NoStall, points: "relay.0/"},
@@ -99,7 +102,11 @@ func TestCatalogue(t *testing.T) {
 				return // only Linux can keep a connection silent
 			}
 			want := cmp.Or(setup.violates, properties.NoLostEvent)
-			r, scenarios = scenariosOfRow(t, s, row, row.Mutant, setup)
+			if setup.usesCellsOfTwin {
+				r = preparePairRun(t, s, row.Mutant, setup)
+			} else {
+				r, scenarios = scenariosOfRow(t, s, row, row.Mutant, setup)
+			}
 			for _, sc := range slices.Repeat(scenarios, max(1, setup.rounds)) {
 				// The short waits of a replay are enough here. A full proof takes up to a minute.
 				result, err := r.recheck(t.Context(), 0, sc)
@@ -125,15 +132,21 @@ func TestEachSetupBelongsToARow(t *testing.T) {
 	}
 }
 
-// scenariosOfRow returns a run of the named target, and the scenarios that the row plans for it.
-func scenariosOfRow(t *testing.T, s *harness.Session, row plan.Row, name string, setup pairSetup) (r *run, scenarios []scenario.Scenario) {
+func preparePairRun(t *testing.T, s *harness.Session, name string, setup pairSetup) *run {
 	t.Helper()
 	target := pairTarget(t, name)
 	if setup.vary != nil {
 		setup.vary(&target)
 	}
-	r = prepareRun(t, s, target)
+	r := prepareRun(t, s, target)
 	r.Options.Orders, r.Options.PointFilter = max(1, setup.orders), setup.points
+	return r
+}
+
+// scenariosOfRow returns a run of the named target, and the scenarios that the row plans for it.
+func scenariosOfRow(t *testing.T, s *harness.Session, row plan.Row, name string, setup pairSetup) (r *run, scenarios []scenario.Scenario) {
+	t.Helper()
+	r = preparePairRun(t, s, name, setup)
 	for _, faultFree := range plan.Runs(sweep.TargetShape(r.Target, r.Options.Orders)) {
 		if faultFree.Name == row.Name {
 			return r, []scenario.Scenario{faultFree.Scenario}
