@@ -3,6 +3,7 @@ package isolate
 import (
 	"io"
 	"net"
+	"slices"
 	"testing"
 )
 
@@ -43,5 +44,20 @@ func TestAClientThatIsOfferedTLSIsWorkOnlyWhileItWaitsForTheRouter(t *testing.T)
 		if hadWork != isKnownByAddress {
 			t.Errorf("the address names the server: %v; the client counted as work: %v", isKnownByAddress, hadWork)
 		}
+	}
+}
+
+func TestTheWaitForAHandshakeBeforeAGreetingIsNoWork(t *testing.T) {
+	const smtpsPort = 465
+	r := &router{ctx: t.Context()}
+	var hadWork []bool
+	look := func() { hadWork = append(hadWork, r.backlog.HasWork()) }
+	r.routes.OfferTLS = func(client *net.TCPConn, _ string) TLSClient {
+		look()
+		return watchedTLSClient{client, look}
+	}
+	r.plainTextOf(&net.TCPConn{}, Attempt{Port: smtpsPort}, r.backlog.Begin())
+	if want := []bool{true, false}; !slices.Equal(hadWork, want) {
+		t.Errorf("before and during the handshake, the client counted as work: %v, want %v", hadWork, want)
 	}
 }
