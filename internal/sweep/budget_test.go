@@ -1,6 +1,9 @@
 package sweep
 
 import (
+	"context"
+	"errors"
+	"os"
 	"testing"
 	"time"
 
@@ -21,6 +24,27 @@ func TestBudget(t *testing.T) {
 	} {
 		if got := c.b.isUsedUp(); got != c.want {
 			t.Errorf("%s: %t", c.name, got)
+		}
+	}
+}
+
+// A dial compares the deadline with the clock, so it can time out before its context has ended.
+func TestATimeoutInTheSchemaStepIsAnErrorOnlyBeforeTheBudgetEnds(t *testing.T) {
+	const stepTime = time.Millisecond
+	for budget, want := range map[time.Duration]error{stepTime: nil, time.Hour: os.ErrDeadlineExceeded} {
+		for range 20 {
+			r, _ := newFakeRun(t, nil)
+			r.Options.Budget, r.startedAt = budget, time.Now()
+			err := r.CreateJobs(t.Context(), func(context.Context, int) (Job, error) {
+				for { // a sleep would let the context's timer fire first
+					if time.Since(r.startedAt) >= stepTime {
+						return nil, os.ErrDeadlineExceeded
+					}
+				}
+			})
+			if !errors.Is(err, want) {
+				t.Fatalf("with a budget of %v, the error is %v, want %v", budget, err, want)
+			}
 		}
 	}
 }

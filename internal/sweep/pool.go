@@ -41,17 +41,20 @@ type Job interface {
 // the schema step may start the target. That is no error: the run then executes no trial, and its verdict is unknown.
 func (r *Run) CreateJobs(ctx context.Context, create func(ctx context.Context, i int) (Job, error)) error {
 	limited, jobs := ctx, r.Pool.Jobs
+	var budget Budget
 	// Random scenarios have their own time, so they need the jobs in any case.
 	if o := r.Options; o.Budget > 0 && !o.explores() {
 		var cancel context.CancelFunc
-		limited, cancel = context.WithDeadline(ctx, r.startedAt.Add(o.Budget))
+		budget = NewBudget(o.Budget, r.startedAt)
+		limited, cancel = context.WithDeadline(ctx, budget.deadline)
 		defer cancel()
 	}
 	err := parallel.All(len(jobs), func(i int) (err error) {
 		jobs[i], err = create(limited, i)
 		return err
 	})
-	if err == nil || limited.Err() == nil || ctx.Err() != nil {
+	// A dial can time out at the deadline before the context has ended, so only the clock tells whether the budget is the cause.
+	if err == nil || !budget.isUsedUp() || ctx.Err() != nil {
 		return err
 	}
 	r.Pool = &Pool{Jobs: []Job{jobWithoutSchema{}}}
