@@ -32,7 +32,7 @@ func TestBudget(t *testing.T) {
 func TestATimeoutInTheSchemaStepIsAnErrorOnlyBeforeTheBudgetEnds(t *testing.T) {
 	const stepTime = time.Millisecond
 	for budget, want := range map[time.Duration]error{stepTime: nil, time.Hour: os.ErrDeadlineExceeded} {
-		for range 20 {
+		for range 200 { // the timer often wins the race
 			r, _ := newFakeRun(t, nil)
 			r.Options.Budget, r.startedAt = budget, time.Now()
 			err := r.CreateJobs(t.Context(), func(context.Context, int) (Job, error) {
