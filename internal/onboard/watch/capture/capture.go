@@ -10,15 +10,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
 // maxRequestBytes limits a request's body, which is held in memory so that it can be sent again.
@@ -29,7 +30,7 @@ type Service interface {
 	// Dial connects to the service. The proxy reaches nothing else, whatever host a request names.
 	Dial(context.Context) (net.Conn, error)
 	// Watch calls send, which fills in the status, or leaves it 0 if no answer came. If the start ends before Watch returns,
-	// the next start gets the request.
+	// the next start gets the request. After send, the exchange also has the body of an answer in JSON.
 	Watch(ctx context.Context, x *har.Exchange, send func())
 }
 
@@ -43,7 +44,7 @@ type Proxy struct {
 	current *start
 	log     exchangeLog
 	// renewals lead from the values that clients have got from earlier starts to those of the current one.
-	renewals []*strings.Replacer
+	renewals []*har.Renewals
 }
 
 // start is a service with its lifetime.
@@ -63,7 +64,10 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 		if err != nil {
 			return nil, err
 		}
-		x := renew(sent, renewals...)
+		x := sent
+		for _, later := range renewals {
+			x = later.Apply(x)
+		}
 		ctx, cancel := context.WithCancel(s.ctx)
 		context.AfterFunc(r.Context(), cancel)
 		var response *http.Response
@@ -88,7 +92,7 @@ func readRequest(r *http.Request) (x har.Exchange, err error) {
 	return x, err
 }
 
-func (p *Proxy) awaitStart(ctx context.Context) (*start, []*strings.Replacer, error) {
+func (p *Proxy) awaitStart(ctx context.Context) (*start, []*har.Renewals, error) {
 	for {
 		p.mu.Lock()
 		s, renewals := p.current, p.renewals
@@ -108,24 +112,42 @@ func send(ctx context.Context, s Service, x *har.Exchange) (*http.Response, erro
 	if err != nil {
 		return nil, err
 	}
-	r.Host, r.Header = x.Host, x.Header
+	r.Host, r.Header = x.Host, http.Header{"User-Agent": {""}} // otherwise net/http adds its own
+	maps.Copy(r.Header, x.Header)
 	transport := &http.Transport{
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return s.Dial(ctx) },
 		DisableKeepAlives: true, DisableCompression: true,
 	}
 	response, err := transport.RoundTrip(r)
-	if err == nil {
-		x.Status, x.Answer.Header = response.StatusCode, response.Header.Clone()
+	if err != nil {
+		return nil, err
 	}
-	return response, err
+	x.Status, x.Answer.Header = response.StatusCode, response.Header.Clone()
+	if isJSON(response) {
+		x.Answer.Body, _ = io.ReadAll(io.LimitReader(response.Body, har.MaxAnswerBytes+1)) // the client's read gets the error again
+		response.Body = struct {
+			io.Reader
+			io.Closer
+		}{io.MultiReader(bytes.NewReader(x.Answer.Body), response.Body), response.Body}
+	}
+	return response, nil
 }
 
-var assetType = regexp.MustCompile(`^(image|font|audio|video)/|css|javascript|wasm|font-|octet-stream|event-stream`)
+var (
+	assetType  = lazyregexp.New(`^(image|font|audio|video)/|css|javascript|wasm|font-|octet-stream|event-stream`)
+	jsonType   = lazyregexp.New(`(?i)[/+]json *(;|$)`)
+	streamType = lazyregexp.New(`event-stream|stream\+|stream=`)
+)
+
+func isJSON(r *http.Response) bool {
+	kind := r.Header.Get("Content-Type")
+	return r.StatusCode >= http.StatusOK && jsonType.MatchString(kind) && !streamType.MatchString(kind)
+}
 
 // IsAsset reports whether a request has fetched a static file or a stream, from which no later request takes a value.
 func IsAsset(x har.Exchange) bool {
 	answer := http.Header(x.Answer.Header)
-	return !x.IsWrite() && answer.Get("Set-Cookie") == "" && assetType.MatchString(answer.Get("Content-Type"))
+	return !x.MayWrite() && answer.Get("Set-Cookie") == "" && assetType.MatchString(answer.Get("Content-Type"))
 }
 
 // keep records an exchange before its client sees the answer, so it comes before all that depend on it. It reports whether the
@@ -136,7 +158,7 @@ func (p *Proxy) keep(s *start, x *har.Exchange, response *http.Response) bool {
 	if s.ctx.Err() != nil {
 		return false
 	}
-	if x.Status >= http.StatusOK && !IsAsset(*x) && p.log.add(x) {
+	if isKept := x.Status >= http.StatusOK && !IsAsset(*x) && p.log.add(x); isKept && !isJSON(response) {
 		response.Body = &recordedBody{response.Body, p, x}
 	}
 	return true

@@ -147,8 +147,11 @@ func TestStreamsAndWebSocketsPass(t *testing.T) {
 func TestAFullRecordingStillPassesRequestsOn(t *testing.T) {
 	p := listen(t)
 	attach(t, p, func(http.ResponseWriter, *http.Request) {})
-	for n := 1; n <= har.MaxWrites+1; n++ {
-		if got := ask(t, p, "POST", "/orders", "", http.Header{"Connection": {"close"}}); got != "200 " || p.IsFull() != (n >= har.MaxWrites) {
+	for range har.MaxExchanges - 2 {
+		p.log.add(&har.Exchange{Method: "POST", URI: "/orders", Status: 200})
+	}
+	for n := 1; n <= 3; n++ {
+		if got := ask(t, p, "POST", "/orders", "", http.Header{"Connection": {"close"}}); got != "200 " || p.IsFull() != (n >= 2) {
 			t.Fatalf("write %d got %s, and IsFull is %v", n, got, p.IsFull())
 		}
 	}

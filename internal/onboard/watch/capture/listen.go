@@ -55,6 +55,12 @@ func portOf(l net.Listener) int { return l.Addr().(*net.TCPAddr).Port }
 // rewrite asks for a whole answer without compression, as a trial does, because later requests may need its values.
 func rewrite(r *httputil.ProxyRequest) {
 	r.Out.URL.RawQuery = r.In.URL.RawQuery
+	// ReverseProxy has removed these, and a service behind a gateway needs them.
+	for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
+		if values, isSent := r.In.Header[name]; isSent {
+			r.Out.Header[name] = values
+		}
+	}
 	if r.Out.Header.Del("Accept-Encoding"); r.In.Method == http.MethodGet {
 		r.Out.Header.Del("If-None-Match")
 		r.Out.Header.Del("If-Modified-Since")

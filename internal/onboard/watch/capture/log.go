@@ -6,14 +6,17 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 )
 
-// exchangeLog keeps exchanges up to the limits of a HAR file.
+// maxLoggedAnswerBytes limits the memory for all answers.
+const maxLoggedAnswerBytes = 4 * har.MaxBytes
+
+// exchangeLog keeps exchanges up to the limits of a stored recording.
 type exchangeLog struct {
-	exchanges             []*har.Exchange
-	byteCount, writeCount int
+	exchanges                 []*har.Exchange
+	requestBytes, answerBytes int
 }
 
 func (l *exchangeLog) isFull() bool {
-	return l.byteCount >= har.MaxBytes || l.writeCount >= har.MaxWrites
+	return l.requestBytes >= har.MaxBytes || l.answerBytes >= maxLoggedAnswerBytes || len(l.exchanges) >= har.MaxExchanges
 }
 
 func (l *exchangeLog) add(x *har.Exchange) (isAdded bool) {
@@ -22,9 +25,8 @@ func (l *exchangeLog) add(x *har.Exchange) (isAdded bool) {
 		return false
 	}
 	l.exchanges = append(l.exchanges, x)
-	if l.byteCount += usualHeaderBytes + len(x.Body) + len(x.Answer.Body); x.IsWrite() {
-		l.writeCount++
-	}
+	l.requestBytes += usualHeaderBytes + len(x.Body)
+	l.answerBytes += len(x.Answer.Body)
 	return true
 }
 
@@ -41,7 +43,7 @@ func (b *recordedBody) Read(buffer []byte) (int, error) {
 	defer b.proxy.mu.Unlock()
 	if answer := &b.exchange.Answer; len(answer.Body) <= har.MaxAnswerBytes {
 		answer.Body = append(answer.Body, buffer[:n]...)
-		b.proxy.log.byteCount += n
+		b.proxy.log.answerBytes += n
 	}
 	return n, err
 }

@@ -23,7 +23,17 @@ type Exchange struct {
 	Answer            manifest.Message
 	// HasRows means that the service has committed something before it answered.
 	HasRows bool
+	// Supplies stands for the answer in a stored recording. It has the values that later requests send.
+	Supplies []AnswerValue
 }
+
+// Request returns the exchange as it was before it was sent.
+func (x Exchange) Request() Exchange {
+	return Exchange{Method: x.Method, Host: x.Host, URI: x.URI, Header: x.Header, Body: x.Body}
+}
+
+// MayWrite is [Exchange.IsWrite], and also true for a GET that was seen to commit.
+func (x Exchange) MayWrite() bool { return x.HasRows || x.IsWrite() }
 
 // IsWrite reports whether the request may change something.
 func (x Exchange) IsWrite() bool { return request.IsWrite(x.Method, string(x.Body)) }
@@ -32,7 +42,14 @@ func (x Exchange) IsWrite() bool { return request.IsWrite(x.Method, string(x.Bod
 // replaces it.
 func FromExchanges(exchanges []Exchange) (Recording, error) {
 	var entries []entry
+	writeCount := 0
 	for i, x := range exchanges {
+		if x.IsWrite() {
+			writeCount++
+		}
+		if writeCount > MaxWrites { // the first ones are enough to find an order
+			break
+		}
 		address, err := url.ParseRequestURI(x.URI)
 		if err != nil {
 			continue
@@ -66,20 +83,4 @@ func (x Exchange) plainBody() []byte {
 		return x.Body
 	}
 	return plain
-}
-
-// RenewedValues compares two answers to one request. It maps each id, token or cookie of the first to that of the second.
-// Short values are left out: they occur by chance, and a new database counts as the old one did.
-func RenewedValues(first, second manifest.Message) map[string]string {
-	valueByRule, renewed := map[string]string{}, map[string]string{}
-	for _, field := range slices.Backward(fieldsOf(second)) {
-		valueByRule[field.Rule] = field.Value
-	}
-	for _, field := range fieldsOf(first) {
-		if value := valueByRule[field.Rule]; value != "" && value != field.Value && len(field.Value) >= minUniqueLength {
-			renewed[field.Value] = value
-		}
-		delete(valueByRule, field.Rule) // a rule finds only its first match
-	}
-	return renewed
 }
