@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -27,9 +28,7 @@ func operationCells(run *parsedRun, o Options) (cells []Cell) {
 	}
 	steps := run.Scenario.Workload
 	isCovered := map[string]bool{}
-	for _, step := range run.stepsOfCall(steps[len(steps)-1].Subject()) {
-		isCovered[describeStep(step)] = true
-	}
+	run.takeUncoveredSteps(steps[len(steps)-1].Subject(), isCovered) // the stepwise run has their cells
 	for i, first := 0, 0; i < len(steps)-1 && i < len(run.steps); i++ {
 		if steps[i+1].Place == nil {
 			continue
@@ -92,25 +91,64 @@ func (d *cellBuilder) addCellsAt(e *history.Exchange) {
 	}
 }
 
-// addCellsOnOtherPath adds cells at the steps of the publisher and the consumers that no earlier event has taken.
+// addCellsOnOtherPath adds cells at those steps of a call's events that no earlier call has covered. A handler treats its errors
+// itself, as a route does, so its outputs are also refused.
 func (d *cellBuilder) addCellsOnOtherPath(token string, isCovered map[string]bool) {
-	for _, step := range d.run.completedSteps(d.run.stepsOfCall(token)) {
-		if step.Kind == eventpath.Commit || isCovered[describeStep(step)] {
+	for _, step := range d.run.takeUncoveredSteps(token, isCovered) {
+		if isStepOfHandler(step) {
+			d.addAppCells(step.Exchanges)
 			continue
 		}
-		isCovered[describeStep(step)] = true
 		for _, e := range step.Exchanges {
 			d.addCellsAt(e)
 		}
 	}
 }
 
+// takeUncoveredSteps returns the steps after a call's commit that isCovered lacks, and adds them to it.
+func (r *parsedRun) takeUncoveredSteps(token string, isCovered map[string]bool) (steps []eventpath.Step) {
+	// A handler may make two calls that look alike. With this limit, the cells do not grow with the rows of a bulk request.
+	const maxAlikeSteps = 2
+	handlers, countByKey := handlersOf(r.traffic.View.OperationOf(token)), map[string]int{}
+	for _, step := range r.completedSteps(r.stepsOfCall(token)) {
+		key := describeStep(step)
+		if isStepOfHandler(step) {
+			countByKey[key]++
+			key = fmt.Sprint(key, handlers, min(countByKey[key], maxAlikeSteps*len(handlers)))
+		}
+		if step.Kind != eventpath.Commit && !isCovered[key] {
+			steps, isCovered[key] = append(steps, step), true
+		}
+	}
+	return steps
+}
+
+// handlersOf names the handlers that an operation's events reach. Equal traffic does not prove equal code, so only the type of an
+// event lets two operations share a handler.
+func handlersOf(o *history.Operation) []string {
+	switch {
+	case o == nil:
+		return []string{history.OpPlace}
+	case len(o.Events) == 0, o.AreEventsUnlisted, slices.Contains(o.Events, history.AnyType):
+		return []string{"the events of " + o.Name}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(o.Events)))
+}
+
+// isStepOfHandler is false for the claim and the mark with which a consumer relays its own outbox.
+func isStepOfHandler(s eventpath.Step) bool {
+	isOfRelay := s.Kind == eventpath.Claim || s.Kind == eventpath.Mark
+	return s.Kind == eventpath.Effect || s.Last().Role() == faults.Consumer && !isOfRelay
+}
+
 func (r *parsedRun) stepsOfCall(token string) []eventpath.Step {
 	return append(r.finder().Of(token), r.finder().HandlerStepsOf(token)...)
 }
 
-// describeStep returns the same text for the steps of two events that run the same code, as far as the traffic shows.
-func describeStep(s eventpath.Step) string { return fmt.Sprint(s.Kind, s.Last().Role(), s.Changes) }
+// describeStep returns the same text for two steps whose traffic looks the same.
+func describeStep(s eventpath.Step) string {
+	return fmt.Sprint(s.Kind, s.Last().Program(), s.Last().Link.Server, s.Changes)
+}
 
 // asOperationCells gives each cell a scenario of its own, which has only the order of its operation. The operation is the
 // workload's step last, and its order is created in the step first.
