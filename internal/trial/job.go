@@ -273,6 +273,8 @@ type Options struct {
 	IsEnough func([]properties.Event) bool
 	// SharedSetup lets the trial begin from the result of an earlier trial's setup. It may be nil.
 	SharedSetup *SharedSetup
+	// State is what the trial begins from, in place of the manifest's setup. It may be nil.
+	State *State
 	// Learned is what the fault-free trial of the operations has shown, for a scenario that names operations.
 	Learned history.Learned
 	// ShouldRunSegment is an optional function that decides whether to run a segment. The trial calls the function

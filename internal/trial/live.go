@@ -35,8 +35,13 @@ type Live struct {
 
 // RunLive prepares a trial in which no process runs yet, calls use, and cleans up. The proxies call onWire under their lock.
 func (j *Job) RunLive(ctx context.Context, onWire func(wire.Observation), use func(context.Context, *Live) error) (Outcome, error) {
+	return j.RunLiveFrom(ctx, nil, onWire, use)
+}
+
+// RunLiveFrom is [Job.RunLive] for a trial that begins from a state, which may be nil.
+func (j *Job) RunLiveFrom(ctx context.Context, state *State, onWire func(wire.Observation), use func(context.Context, *Live) error) (Outcome, error) {
 	return j.executeWithAcceptedLogin(ctx, func() *trial {
-		return &trial{scenario: scenario.Scenario{Replicas: 1}, live: &Live{onWire: onWire, use: use}}
+		return &trial{scenario: scenario.Scenario{Replicas: 1}, options: Options{State: state}, live: &Live{onWire: onWire, use: use}}
 	})
 }
 

@@ -25,8 +25,10 @@ func (e *PreparationError) Error() string { return e.Err.Error() }
 func (e *PreparationError) Unwrap() error { return e.Err }
 
 // prepare does everything that comes before the history: it creates the database and the stream, starts the side
-// services, deploys a connector, runs the setup, and creates the remaining components. If the setup fails, out gets the setup's history.
+// services, restores a state, deploys a connector, runs the setup, and creates the remaining components.
+// If the setup fails, out gets the setup's history.
 func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
+	t.restoreTime()
 	if err := t.createResources(ctx); err != nil {
 		return err
 	}
@@ -37,14 +39,19 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	if err := t.launcher.StartServices(t.instances, out.LogsDir); err != nil {
 		return &PreparationError{err}
 	}
+	if err := t.restoreState(ctx); err != nil {
+		return err
+	}
+	t.prepareSaving(ctx)
 	if t.launcher.Target.Relay.Debezium.IsSet() {
 		if err := j.runBeforeHistory(ctx, t, out, phaseDeployment); err != nil {
 			return &PreparationError{err}
 		}
 	}
-	hasSetup := len(t.launcher.Target.Setup) > 0 || j.used.mayPublish
-	if hasSetup {
-		if err := j.runSetup(ctx, t, out); err != nil {
+	isRestored := t.options.State != nil
+	hasPast := isRestored || len(t.launcher.Target.Setup) > 0 || j.used.mayPublish
+	if hasPast && !isRestored {
+		if err := t.watchSetup(ctx, func() error { return j.runSetup(ctx, t, out) }); err != nil {
 			return &PreparationError{err}
 		}
 	}
@@ -57,7 +64,10 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	// The history is still empty. The time so far must not count as the time that a role needs to start.
 	t.recorder.StartTime = t.recorder.Now()
 	t.createRemainingComponents(j)
-	if t.ledgers.IgnoreEarlierRows(ctx, hasSetup); hasSetup {
+	if isRestored {
+		t.ledgers.StuckCount = j.used.countStuckInState(ctx, t)
+	}
+	if t.ledgers.IgnoreEarlierRows(ctx, hasPast); hasPast {
 		return t.ledgers.IgnoreEarlierMessages(ctx)
 	}
 	return nil

@@ -70,6 +70,7 @@ type trial struct {
 	connections *connections.Monitor
 	skipper     *skipper.Skipper // nil unless isOnClock is true
 	isOnClock   bool
+	stateSaver  stateSaver
 
 	// trafficOrders are the tokens for the orders that go on while a poison event waits for the alarm.
 	trafficOrders      []string

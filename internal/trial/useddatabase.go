@@ -57,6 +57,14 @@ func (u *usedDatabase) takeAsStuck(ledgers *ledger.Reader) bool {
 	return true
 }
 
+// countStuckInState returns how many old rows are still pending in a restored database. The relay has had its chance to send them.
+func (u *usedDatabase) countStuckInState(ctx context.Context, t *trial) int64 {
+	if u.pendingCount == 0 {
+		return 0
+	}
+	return min(u.pendingCount, ledger.ReadOldRows(ctx, t.db, t.launcher.Target.Manifest).PendingCount)
+}
+
 // learnFrom spares the later trials a phase in which nothing has happened.
 func (u *usedDatabase) learnFrom(last ledger.Snapshot) {
 	u.mayPublish = u.mayPublish && (len(last.BrokerLog) > 0 || u.stuckCount < u.pendingCount)

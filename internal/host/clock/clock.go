@@ -129,7 +129,16 @@ func (c *Clock) Reset() error {
 	return os.Truncate(c.reportPath(), 0)
 }
 
-// SetBackBy returns how much time all calls of [Clock.Reset] have taken back. It is 0 for a nil clock.
+// BeginAt makes the processes of the next trial start at a time that a clock of this machine has shown, and returns how far that
+// is ahead of the real time. The result may be negative. A time before the machine's start would make monotonic clocks negative.
+func (c *Clock) BeginAt(t time.Time) time.Duration {
+	ahead := time.Until(t)
+	c.page.skippedBefore.Store(c.page.skipped.Load() - int64(ahead))
+	c.Advance(0) // the times of files follow the clock from its first step
+	return ahead
+}
+
+// SetBackBy returns how much time all calls of [Clock.Reset] and [Clock.BeginAt] have taken back. It is 0 for a nil clock.
 func (c *Clock) SetBackBy() time.Duration {
 	if c == nil {
 		return 0

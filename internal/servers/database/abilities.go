@@ -17,6 +17,8 @@ type Slotted interface {
 	Slots(ctx context.Context) ([]Slot, error)
 	// CreateSlot creates a slot that lasts as long as the database. The error is [ErrSlotExists] if its name is taken.
 	CreateSlot(ctx context.Context, slot LogicalSlot) error
+	// SkipToEndOfLog keeps all changes so far from the readers of the slots. None of them may be connected.
+	SkipToEndOfLog(ctx context.Context) error
 	// OpenTransactions lists the open transactions of the whole server.
 	OpenTransactions(ctx context.Context) ([]OpenTransaction, error)
 	// AdvanceLog writes to the log from a database that no trial uses, and returns the position after that write.

@@ -120,6 +120,8 @@ type Database interface {
 	// PauseCommits pauses, inside the server, each transaction that makes the writes. It does so as late as the engine can.
 	PauseCommits(ctx context.Context, w Writes) (CommitGate, error)
 
+	// NewCopier returns the means by which a [Content] is saved and restored.
+	NewCopier() Copier
 	// KeepAsTemplate turns an owned database into the template for its owner. Nobody may use it afterwards.
 	KeepAsTemplate(ctx context.Context) error
 	// Drop ends the sessions of the database and of the owned ones, and drops them. A second call does nothing.

@@ -39,6 +39,13 @@ func (r *Recorder) Skip(step history.ClockSkip, advance func(time.Duration)) {
 	r.append(history.Event{Kind: history.KindClock, Clock: &step})
 }
 
+// ShiftWallClock says how far ahead of the real time the target's clock begins. Call it before the first event.
+func (r *Recorder) ShiftWallClock(ahead time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.clock.uncounted += ahead
+}
+
 // HasSkippedWithin reports whether the clock has taken a step in so much real time before now.
 func (r *Recorder) HasSkippedWithin(d time.Duration) bool {
 	r.mu.Lock()

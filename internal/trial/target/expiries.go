@@ -25,6 +25,8 @@ var redisImagePattern = lazyregexp.New(`(^|/)(redis|redis-stack|redis-stack-serv
 
 const redisPort = 6379
 
+const databasesOfTarget = 16 // the harness uses the further databases of a destination
+
 var redisPIDPattern = lazyregexp.New(`(?m)^process_id:(\d+)`)
 
 //go:embed expiries.lua
@@ -62,7 +64,6 @@ func (g *Group) AgeServices(ctx context.Context, destinations []broker.Broker, a
 
 // possibleLockServers gives no address for a service that is no Redis.
 func (g *Group) possibleLockServers(ctx context.Context, destinations []broker.Broker) (list []redisServer) {
-	const databasesOfTarget = 16 // the harness uses the further databases of a destination
 	for _, s := range g.services.services() {
 		server := redisServer{name: s.name}
 		if s.isRedis() {

@@ -14,7 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
-// changesOf returns the rows of one event. An update has only its new version, and a deleted row only its key.
+// changesOf returns the rows of one event. An update has only its new version and a key that it has replaced, and a deleted row only its key.
 func changesOf(e *replication.RowsEvent) (changes []outboxrow.Change) {
 	table, columns := string(e.Table.Table), loggedColumnsOf(e.Table)
 	kind, first, step := outboxrow.Insert, 0, 1
@@ -26,6 +26,9 @@ func changesOf(e *replication.RowsEvent) (changes []outboxrow.Change) {
 	}
 	for r := first; r < len(e.Rows); r += step {
 		var parts []string
+		if kind == outboxrow.Update {
+			parts = replacedKey(e, columns, r)
+		}
 		for i, value := range e.Rows[r] {
 			isSkipped := r < len(e.SkippedColumns) && slices.Contains(e.SkippedColumns[r], i)
 			if isKey := len(e.Table.PrimaryKey) == 0 || slices.Contains(e.Table.PrimaryKey, uint64(i)); !isSkipped && (kind != outboxrow.Delete || isKey) {
@@ -35,6 +38,21 @@ func changesOf(e *replication.RowsEvent) (changes []outboxrow.Change) {
 		changes = append(changes, outboxrow.NewChange(kind, table, spellName(table), strings.Join(parts, " ")))
 	}
 	return changes
+}
+
+// replacedKey returns the beginning of an update's text, or nil if the row keeps its key. The new version has the index r.
+func replacedKey(e *replication.RowsEvent, columns []loggedColumn, r int) []string {
+	var before, after []string
+	for i, c := range columns {
+		isSkipped := r < len(e.SkippedColumns) && slices.Contains(e.SkippedColumns[r], i)
+		if !isSkipped && slices.Contains(e.Table.PrimaryKey, uint64(i)) {
+			before, after = append(before, c.print(e.Rows[r-1][i])), append(after, c.print(e.Rows[r][i]))
+		}
+	}
+	if slices.Equal(before, after) {
+		return nil
+	}
+	return slices.Concat([]string{"old-key:"}, before, []string{"new-tuple:"})
 }
 
 // valueType is the name that [outboxrow.Change.Text] gives to a type.

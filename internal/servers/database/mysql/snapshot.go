@@ -93,26 +93,30 @@ func (c *snapshot) addTables(ctx context.Context, q querier) error {
 		if err != nil {
 			return err
 		}
-		c.beforeViews = append(c.beforeViews, statements...)
-		if err := c.addRows(ctx, q, t); err != nil {
+		inserts, err := insertsFor(ctx, q, quoteName(t.name), t.writableColumns(), "true")
+		if err != nil {
 			return err
 		}
+		c.beforeViews = append(append(c.beforeViews, statements...), inserts...)
 	}
 	return nil
 }
 
-func (c *snapshot) addRows(ctx context.Context, q querier, t table) error {
-	names := joinNames(t.namesOf(func(c column) bool { return !c.isGenerated }))
+func (t table) writableColumns() string {
+	return joinNames(t.namesOf(func(c column) bool { return !c.isGenerated }))
+}
+
+// insertsFor returns the statements that insert the rows which meet the condition.
+func insertsFor(ctx context.Context, q querier, sqlName, columns, condition string) (inserts []string, err error) {
 	var tuples []string
 	size := 0
 	flush := func() {
 		if len(tuples) > 0 {
-			c.beforeViews = append(c.beforeViews, fmt.Sprintf("INSERT INTO %s (%s) VALUES %s", quoteName(t.name), names, strings.Join(tuples, ", ")))
+			inserts = append(inserts, fmt.Sprintf("INSERT INTO %s (%s) VALUES %s", sqlName, columns, strings.Join(tuples, ", ")))
 		}
 		tuples, size = nil, 0
 	}
-	defer flush()
-	return forEachRow(ctx, q, "SELECT "+names+" FROM "+quoteName(t.name), func(r *rows) {
+	err = forEachRow(ctx, q, "SELECT "+columns+" FROM "+sqlName+" WHERE "+condition, func(r *rows) {
 		values := make([]string, len(r.raw))
 		for i := range values {
 			values[i] = r.literal(i)
@@ -122,6 +126,8 @@ func (c *snapshot) addRows(ctx context.Context, q querier, t table) error {
 			flush()
 		}
 	})
+	flush()
+	return inserts, err
 }
 
 func (c *snapshot) addViews(ctx context.Context, q querier) error {

@@ -52,10 +52,13 @@ func (d *Database) ensureCommitSlot(ctx context.Context) error {
 	}
 	// Parallel jobs may all have counted the same free slots.
 	if err := d.requireFreeSlots(ctx, 1); err != nil {
-		var dropped bool
-		return errors.Join(err, d.Conn().QueryRow(ctx, "SELECT true FROM pg_drop_replication_slot($1)", commitSlotPrefix+d.name).Scan(&dropped))
+		return errors.Join(err, d.dropCommitSlot(ctx))
 	}
 	return nil
+}
+
+func (d *Database) dropCommitSlot(ctx context.Context) error {
+	return d.Conn().QueryRow(ctx, "SELECT true FROM pg_drop_replication_slot($1)", commitSlotPrefix+d.name).Scan(new(bool))
 }
 
 // requireFreeSlots returns an error if the server has fewer free replication slots than needed.

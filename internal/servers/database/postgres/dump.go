@@ -80,6 +80,18 @@ func (p *Server) Restore(ctx context.Context, name string, d *database.Dump) err
 	if err == nil && state.roles != source.roles {
 		return errors.New("the dump's server has other roles")
 	}
+	if err == nil {
+		err = p.catchUpWith(ctx, source)
+	}
+	if err != nil {
+		return err
+	}
+	return p.runClient(ctx, name, "psql", "--no-psqlrc", "--quiet", "--set", "ON_ERROR_STOP=1", "--single-transaction", "--file", d.Path)
+}
+
+// catchUpWith uses up transaction ids and WAL positions until those of another server are in the past.
+func (p *Server) catchUpWith(ctx context.Context, source serverState) error {
+	state, err := p.readState(ctx)
 	for err == nil && (state.transactionID < source.transactionID || state.walPosition < source.walPosition) {
 		if state.walPosition < source.walPosition {
 			_, err = p.AdvanceWAL(ctx)
@@ -88,10 +100,7 @@ func (p *Server) Restore(ctx context.Context, name string, d *database.Dump) err
 			state, err = p.readState(ctx)
 		}
 	}
-	if err != nil {
-		return err
-	}
-	return p.runClient(ctx, name, "psql", "--no-psqlrc", "--quiet", "--set", "ON_ERROR_STOP=1", "--single-transaction", "--file", d.Path)
+	return err
 }
 
 // runClient runs one of the programs that come with a local server.

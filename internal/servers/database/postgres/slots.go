@@ -31,6 +31,18 @@ func (d *Database) CreateSlot(ctx context.Context, slot database.LogicalSlot) er
 	return nil
 }
 
+// SkipToEndOfLog implements [database.Slotted].
+func (d *Database) SkipToEndOfLog(ctx context.Context) error {
+	const sql = "SELECT count(pg_replication_slot_advance(slot_name, pg_current_wal_flush_lsn())) FROM pg_replication_slots WHERE database = current_database()"
+	if err := d.FlushCommits(ctx); err != nil {
+		return err
+	}
+	if err := d.Conn().QueryRow(ctx, sql).Scan(new(int)); err != nil {
+		return fmt.Errorf("advance the replication slots of the database %s: %w", d.name, err)
+	}
+	return nil
+}
+
 // AdvanceLog is [Server.AdvanceWAL] on the database's primary.
 func (d *Database) AdvanceLog(ctx context.Context) (int64, error) { return d.Primary().AdvanceWAL(ctx) }
 

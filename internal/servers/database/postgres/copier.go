@@ -1,0 +1,142 @@
+package postgres
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/outboxtest/outboxtest/internal/servers/database"
+)
+
+// copier is a [database.Copier], and during [copier.View] also the view.
+type copier struct {
+	db   *Database
+	conn *pgx.Conn
+	copyCatalog
+}
+
+// NewCopier returns a copier that moves rows in the text format of COPY. The binary one has the ids of types, which differ by server.
+func (d *Database) NewCopier() database.Copier { return &copier{db: d} }
+
+// copySettingsSQL makes a value's text exact, whatever the target has set for its database or its role.
+const copySettingsSQL = `SET LOCAL extra_float_digits = 3; SET LOCAL DateStyle = ISO; SET LOCAL IntervalStyle = postgres;
+	SET LOCAL row_security = off; SET LOCAL statement_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL jit = off`
+
+func (c *copier) View(ctx context.Context, use func(database.View) error) error {
+	conn, wasIdle, err := c.db.conn.acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.db.conn.release(conn) // it closes a connection whose transaction is still open
+	if _, err := conn.Exec(ctx, "BEGIN ISOLATION LEVEL REPEATABLE READ; "+copySettingsSQL); wasIdle && conn.IsClosed() {
+		return c.View(ctx, use)
+	} else if err != nil {
+		return err
+	}
+	c.conn = conn
+	if err := c.refreshCatalog(ctx); err != nil {
+		return err
+	}
+	// An asynchronous commit is visible before it is flushed. No slot of the target gets a message from another database.
+	if err := c.db.server.monitorConn.exec(ctx, `SELECT set_config('synchronous_commit', 'local', true), pg_logical_emit_message(true, 'outboxtest', ''::text)
+		WHERE pg_current_wal_insert_lsn() > pg_current_wal_flush_lsn()`); err != nil {
+		return err
+	}
+	if err := use(c); err != nil {
+		return err
+	}
+	_, err = conn.Exec(ctx, "COMMIT")
+	return err
+}
+
+func (c *copier) Catalog() *database.Catalog { return c.catalog }
+
+func (*copier) Literal(_, value string) string { return quoteLiteral(value) }
+
+func (c *copier) Rows(ctx context.Context, t *database.CopiedTable, condition string) (chunks []string, err error) {
+	const chunkBytes = 16 << 10
+	if c.isEmpty[t.SQLName] {
+		return nil, nil
+	}
+	var text bytes.Buffer
+	_, err = c.conn.PgConn().CopyTo(ctx, &text, fmt.Sprintf("COPY (SELECT %s FROM ONLY %s WHERE %s) TO STDOUT", t.SQLColumns, t.SQLName, condition))
+	for chunk := range slices.Chunk(text.Bytes(), chunkBytes) {
+		chunks = append(chunks, string(chunk))
+	}
+	return chunks, err
+}
+
+// counters is this engine's [database.Counters].
+type counters struct {
+	sequences  []string
+	lastValues []int64
+	areCalled  []bool
+	server     serverState
+}
+
+func (c *copier) Counters(ctx context.Context) (database.Counters, error) {
+	n := counters{sequences: c.sequences}
+	err := c.conn.QueryRow(ctx, c.countersSQL, pgx.QueryExecModeCacheStatement).Scan(&n.lastValues, &n.areCalled, &n.server.transactionID, &n.server.walPosition)
+	return n, err
+}
+
+func (c *copier) Write(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters) error {
+	n, ok := saved.(counters)
+	if !ok {
+		return errors.New("the content comes from another engine")
+	}
+	if err := c.db.server.catchUpWith(ctx, n.server); err != nil {
+		return err
+	}
+	conn, err := c.db.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer closeConn(conn)
+	statements := []string{"BEGIN READ WRITE", copySettingsSQL, "SET LOCAL session_replication_role = replica"}
+	for _, rows := range deleted {
+		statements = append(statements, fmt.Sprintf("DELETE FROM ONLY %s WHERE %s", rows.Table.SQLName, rows.Condition))
+	}
+	if _, err := conn.Exec(ctx, strings.Join(statements, "; ")); err != nil {
+		return err
+	}
+	for _, rows := range inserted {
+		sql := fmt.Sprintf("COPY %s (%s) FROM STDIN", rows.Table.SQLName, rows.Table.SQLColumns)
+		if _, err := conn.PgConn().CopyFrom(ctx, strings.NewReader(strings.Join(rows.Chunks, "")), sql); err != nil {
+			return fmt.Errorf("fill %s: %w", rows.Table.SQLName, err)
+		}
+	}
+	const setSequences = "SELECT setval(name::regclass, last, called) FROM unnest($1::text[], $2::bigint[], $3::bool[]) AS s (name, last, called)"
+	if _, err := conn.Exec(ctx, setSequences, n.sequences, n.lastValues, n.areCalled); err != nil {
+		return err
+	}
+	_, err = conn.Exec(ctx, "COMMIT")
+	return err
+}
+
+// Load drops the tables itself. A dump would leave those that it lacks, and fails to drop the keys of partitions.
+func (c *copier) Load(ctx context.Context, d *database.Dump) error {
+	conn, err := c.db.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer closeConn(conn)
+	if _, err := conn.Exec(ctx, `DO $$ BEGIN EXECUTE (SELECT coalesce('DROP TABLE ' || string_agg(c.oid::regclass::text, ', ') || ' CASCADE', '')
+		FROM `+relationsSQL+` WHERE relkind IN ('r', 'p') AND `+isOfTargetSQL+`); END $$`); err != nil {
+		return err
+	}
+	return c.db.server.Restore(ctx, c.db.name, d)
+}
+
+func (c *copier) ForgetCommits(ctx context.Context) error {
+	d := c.db
+	d.commits.mu.Lock()
+	defer d.commits.mu.Unlock()
+	d.commits.knownCommits = knownCommits{}
+	return d.dropCommitSlot(ctx)
+}

@@ -1,0 +1,143 @@
+package trial
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+)
+
+// State is what a target had stored at one moment: its rows and sequences, its keys in Redis, its data folder, and its time.
+// It never changes, so all jobs of the target may begin from it at once. It lacks the messages in any other broker.
+type State struct {
+	time           time.Time
+	contentByOwner map[string]*database.Content
+	setupValues    map[string]string
+	keys           target.SavedKeys
+	files          target.SavedFiles
+	// slots are the replication slots that existed after the setup.
+	slots []database.LogicalSlot
+}
+
+// stateSaver remembers a live trial's last state, with which the next shares its unchanged parts.
+type stateSaver struct {
+	mu   sync.Mutex
+	last State
+	// databases has the order of [database.Database.All].
+	databases []*database.Saver
+	// err says why no state can be saved. It does not keep a trial from running.
+	err error
+}
+
+// SaveState returns the present state, while the target goes on. Each database and each Redis is read at one moment of its own,
+// so call it when the target is quiet.
+func (l *Live) SaveState(ctx context.Context) (_ *State, err error) {
+	t, saver := l.trial, &l.trial.stateSaver
+	saver.mu.Lock()
+	defer saver.mu.Unlock()
+	if saver.err != nil {
+		return nil, saver.err
+	}
+	s := &State{contentByOwner: map[string]*database.Content{}, setupValues: t.instances.SetupValues(), slots: saver.last.slots}
+	// A consumer's commit follows from one of the app, so it must not be in the state without that one.
+	for i, db := range slices.Backward(t.db.All()) {
+		if s.contentByOwner[db.Owner()], err = saver.databases[i].Save(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if s.keys, err = t.launcher.SaveKeys(ctx, t.instances, saver.last.keys); err != nil {
+		return nil, err
+	}
+	if s.files, err = t.launcher.SaveFiles(saver.last.files); err != nil {
+		return nil, err
+	}
+	s.time = t.launcher.Clock.Now() // it comes last, so that nothing was stored in the state's future
+	saver.last = *s
+	return s, nil
+}
+
+// prepareSaving needs databases to which the target has not written yet.
+func (t *trial) prepareSaving(ctx context.Context) {
+	if t.live == nil {
+		return
+	}
+	for _, db := range t.db.All() {
+		saver, err := database.NewSaver(ctx, t.launcher.Stack.Database, db, t.stateSaver.last.contentByOwner[db.Owner()])
+		if err != nil {
+			t.stateSaver.err = err
+			return
+		}
+		t.stateSaver.databases = append(t.stateSaver.databases, saver)
+	}
+}
+
+// watchSetup calls run, and notes what a state has to know of the time before the commit log.
+func (t *trial) watchSetup(ctx context.Context, run func() error) error {
+	for _, saver := range t.stateSaver.databases {
+		inner := run
+		run = func() error { return saver.Watch(ctx, inner) }
+	}
+	// Each trial deploys its connector, which creates the slot.
+	if err := run(); err != nil || t.live == nil || t.launcher.Target.Relay.Debezium.IsSet() {
+		return err
+	}
+	session, err := t.db.OpenSession(ctx)
+	if err != nil {
+		return err
+	}
+	defer session.Close()
+	var slots []database.LogicalSlot
+	if lister, ok := session.(database.SlotLister); ok {
+		slots, err = lister.ListLogicalSlots(ctx)
+	}
+	// No other trial would read a slot that is named after this one's database.
+	t.stateSaver.last.slots = slices.DeleteFunc(slots, func(s database.LogicalSlot) bool { return strings.Contains(s.Name, t.db.Name()) })
+	return err
+}
+
+// restoreTime comes before the trial has a database, because a session keeps the time with which it has begun.
+func (t *trial) restoreTime() {
+	if s := t.options.State; s != nil && t.isOnClock {
+		t.recorder.ShiftWallClock(t.launcher.Clock.BeginAt(s.time))
+	}
+}
+
+// restoreState needs the side services to be ready.
+func (t *trial) restoreState(ctx context.Context) error {
+	s := t.options.State
+	if s == nil {
+		return nil
+	}
+	for _, db := range t.db.All() {
+		content := s.contentByOwner[db.Owner()]
+		if content == nil {
+			return fmt.Errorf("the state was saved before %s had a database of its own", db.Owner())
+		}
+		if err := content.Restore(ctx, db); err != nil {
+			return err
+		}
+	}
+	t.instances.UseSetupValues(s.setupValues)
+	t.stateSaver.last = *s
+	return errors.Join(t.restoreSlots(ctx, s.slots), t.launcher.RestoreFiles(s.files), t.launcher.RestoreKeys(ctx, t.instances, s.keys))
+}
+
+// restoreSlots moves each slot past the restored rows, so that its reader does not take them for new ones.
+func (t *trial) restoreSlots(ctx context.Context, slots []database.LogicalSlot) error {
+	db, ok := t.db.(database.Slotted)
+	if !ok {
+		return nil
+	}
+	for _, slot := range slots {
+		if err := db.CreateSlot(ctx, slot); err != nil && !errors.Is(err, database.ErrSlotExists) { // the schema's slots exist
+			return err
+		}
+	}
+	return db.SkipToEndOfLog(ctx)
+}
