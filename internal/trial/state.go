@@ -21,6 +21,7 @@ type State struct {
 	setupValues    map[string]string
 	keys           target.SavedKeys
 	files          target.SavedFiles
+	addresses      target.SavedAddresses
 	// slots are the replication slots that existed after the setup.
 	slots []database.LogicalSlot
 }
@@ -57,6 +58,7 @@ func (l *Live) SaveState(ctx context.Context) (_ *State, err error) {
 	if s.files, err = t.launcher.SaveFiles(saver.last.files); err != nil {
 		return nil, err
 	}
+	s.addresses = t.launcher.SaveAddresses(t.instances)
 	s.time = t.launcher.Clock.Now() // it comes last, so that nothing was stored in the state's future
 	saver.last = *s
 	return s, nil
@@ -114,12 +116,16 @@ func (t *trial) restoreState(ctx context.Context) error {
 	if s == nil {
 		return nil
 	}
+	addresses, err := t.launcher.NewAddressReplacer(t.instances, s.addresses)
+	if err != nil {
+		return err
+	}
 	for _, db := range t.db.All() {
 		content := s.contentByOwner[db.Owner()]
 		if content == nil {
 			return fmt.Errorf("the state was saved before %s had a database of its own", db.Owner())
 		}
-		if err := content.Restore(ctx, db); err != nil {
+		if err := content.WithReplaced(addresses).Restore(ctx, db); err != nil {
 			return err
 		}
 	}

@@ -214,6 +214,7 @@ func (e stateEngine) checkContent(t *testing.T, first, second *Job) (late *State
 		l.redis("XADD", "loans", "*", "body", `{"order": "o1", "id": "1"}`)
 		l.expect("messages", l.messageCount(), 1)
 		noError(t, os.WriteFile(l.file(), []byte("new"), 0o600))
+		l.sql("UPDATE books SET title = '" + l.file() + "' WHERE id = 20")
 		l.sql(e.extraWrite)
 		late, lateContent = l.save(), l.readAll(e.extraQuery)
 	})
@@ -221,6 +222,7 @@ func (e stateEngine) checkContent(t *testing.T, first, second *Job) (late *State
 	runFromState(t, second, late, func(l stateTrial) {
 		l.expect("the late state", l.readAll(e.extraQuery), lateContent)
 		l.expect("messages", l.messageCount(), 0)
+		l.expect("a stored path", l.sql("SELECT title FROM books WHERE id = 20")["title"], l.file())
 		l.expect("keys that expire", l.redis("PERSIST", "login"), []any{int64(1), int64(1)})
 		l.expect("the next id", l.sql("INSERT INTO members (name) VALUES ('next') RETURNING id")["id"], "4")
 		l.expect("rows of the trigger", l.sql("SELECT count(*) AS n FROM audit")["n"], "4")

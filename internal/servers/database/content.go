@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 )
 
 // Content is what one database held at one moment. It never changes, and fits each copy of the same template on any server.
@@ -26,7 +27,7 @@ type TableRows struct {
 	Table *CopiedTable
 	// Condition selects the rows that the copy replaces.
 	Condition string
-	// Chunks has the rows in the engine's own form. It is empty if there are none.
+	// Chunks has the rows in the engine's own text form, and splits none. It is empty if there are none.
 	Chunks []string
 }
 
@@ -74,6 +75,20 @@ type View interface {
 	// Rows returns the [TableRows.Chunks] of the rows that meet the condition.
 	Rows(ctx context.Context, t *CopiedTable, condition string) ([]string, error)
 	Counters(ctx context.Context) (Counters, error)
+}
+
+// WithReplaced returns the content with other texts in its rows. The texts must need no escaping.
+func (c *Content) WithReplaced(texts *strings.Replacer) *Content {
+	result := *c
+	result.rowsByTable = make(map[string]*TableRows, len(c.rowsByTable))
+	for name, rows := range c.rowsByTable {
+		replaced := &TableRows{Table: rows.Table, Condition: rows.Condition}
+		for _, chunk := range rows.Chunks {
+			replaced.Chunks = append(replaced.Chunks, texts.Replace(chunk))
+		}
+		result.rowsByTable[name] = replaced
+	}
+	return &result
 }
 
 // Restore gives the content to an untouched copy of the template. No program may use that database yet.

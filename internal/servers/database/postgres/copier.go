@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -65,8 +64,10 @@ func (c *copier) Rows(ctx context.Context, t *database.CopiedTable, condition st
 	}
 	var text bytes.Buffer
 	_, err = c.conn.PgConn().CopyTo(ctx, &text, fmt.Sprintf("COPY (SELECT %s FROM ONLY %s WHERE %s) TO STDOUT", t.SQLColumns, t.SQLName, condition))
-	for chunk := range slices.Chunk(text.Bytes(), chunkBytes) {
-		chunks = append(chunks, string(chunk))
+	for text.Len() > 0 {
+		start := string(text.Next(chunkBytes))
+		restOfRow, _ := text.ReadString('\n') // only the end of the text is an error
+		chunks = append(chunks, start+restOfRow)
 	}
 	return chunks, err
 }
