@@ -113,6 +113,21 @@ func TestAProgramFollowsTheClock(t *testing.T) {
 	}
 }
 
+func TestAProgramBeginsAtAnotherTime(t *testing.T) {
+	program := build(t, "go build -o $OUT")
+	for _, ahead := range []time.Duration{-3 * time.Hour, 3 * time.Hour} {
+		c := usedClock(t)
+		c.BeginAt(time.Now().Add(ahead))
+		pid, output := start(t, program, c.Env(nil))
+		wantTime(t, output, time.Now().Add(ahead))
+		if why := whyNotOnClock(c, pid); why != "" {
+			t.Fatal(why)
+		}
+		c.Advance(time.Hour)
+		wantTime(t, output, time.Now().Add(ahead+time.Hour))
+	}
+}
+
 func TestAProgramThatWouldNotFollowIsNamed(t *testing.T) {
 	for flags, want := range map[string]string{
 		"&& go build -o $OUT -toolexec=":           "no build step has put on the clock",

@@ -26,7 +26,12 @@ func Start() {
 	}
 	// The page is mapped last, because the harness takes that mapping for the proof that a process follows.
 	if p := mapPage(path); p != nil {
-		shiftClockFunction(&p.skipped, p.skippedBefore)
+		// A trial may begin in the past. The runtime has read the monotonic clock already, so that one must not go back.
+		leftOutOfMonotonic := p.skippedBefore
+		if p.skipped < leftOutOfMonotonic {
+			leftOutOfMonotonic = p.skipped
+		}
+		shiftClockFunction(&p.skipped, p.skippedBefore, leftOutOfMonotonic)
 		go keepWaitsShort()
 	}
 }
@@ -72,8 +77,8 @@ func keepWaitsShort() {
 // its clocks through a variable with this address.
 func clockFunction() uintptr
 
-// shiftClockFunction points that variable to a function which adds *skipped - leftOut nanoseconds to the kernel's answer.
-func shiftClockFunction(skipped *int64, leftOut int64)
+// shiftClockFunction points that variable to a function which adds *skipped nanoseconds, less those left out, to the kernel's answer.
+func shiftClockFunction(skipped *int64, leftOutOfWall, leftOutOfMonotonic int64)
 
 //go:linkname startPoller internal/poll.runtime_pollServerInit
 func startPoller()
