@@ -70,7 +70,10 @@ func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session) (*
 	if !c.records {
 		return c.service.Watch(ctx, s)
 	}
-	found, err := c.recorder.Watch(ctx, s)
+	found, err := c.recorder.Record(ctx, s)
+	if found == nil && err == nil {
+		found, err = c.recorder.DeriveOrder(ctx, s)
+	}
 	return found, explainRecordError(err)
 }
 

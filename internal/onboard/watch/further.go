@@ -169,6 +169,13 @@ func (in *Init) destinationThatMayNeedTLS(f *Findings) string {
 }
 
 func (in *Init) addDestination(a isolate.Attempt) (why string) {
+	why = fmt.Sprintf("The service also spoke to %s at %s.", brokers.Of(a.Protocol).DisplayName, a.Addr())
+	in.Draft.Note(in.putDestination(a), "%s If these messages may get lost by design, write events: {place: []}.", why)
+	return why
+}
+
+// putDestination gives the connection a further destination, and returns the key of that.
+func (in *Init) putDestination(a isolate.Attempt) draft.Key {
 	m, name := &in.Draft.Manifest, string(a.Protocol)
 	for n := 2; m.Destinations[name].Kind != ""; n++ {
 		name = fmt.Sprint(a.Protocol, n)
@@ -181,9 +188,7 @@ func (in *Init) addDestination(a isolate.Attempt) (why string) {
 		d.Address, d.Answer.Service = "", a.LedTo
 	}
 	m.Destinations[name], in.triedAddrs = d, append(in.triedAddrs, in.receiverOf(a))
-	why = fmt.Sprintf("The service also spoke to %s at %s.", brokers.Of(a.Protocol).DisplayName, a.Addr())
-	in.Draft.Note(draft.Key(faults.DestinationNamed(name)), "%s If these messages may get lost by design, write events: {place: []}.", why)
-	return why
+	return draft.Key(faults.DestinationNamed(name))
 }
 
 // fitFurtherTopics gives each destination the topics that were used there, and returns what the servers have refused.

@@ -176,6 +176,13 @@ func (in *Init) watchWith(ctx context.Context, start starter) (*Findings, error)
 
 // startUntilSettled returns the findings of the first start after which there is nothing more to supply.
 func (in *Init) startUntilSettled(ctx context.Context, start starter, limit int) (*Findings, error) {
+	return in.startAndRevise(ctx, start, in.revise, limit)
+}
+
+// reviser changes the draft after a start. It returns why the service is started again, or "".
+type reviser func(context.Context, *Findings) (why string, err error)
+
+func (in *Init) startAndRevise(ctx context.Context, start starter, revise reviser, limit int) (*Findings, error) {
 	for count := 1; ; count++ {
 		target, err := in.Target()
 		if err != nil {
@@ -192,7 +199,7 @@ func (in *Init) startUntilSettled(ctx context.Context, start starter, limit int)
 		}
 		why := ""
 		if lacksDocument := found.Plan != nil && found.APIDocumentPath == ""; count < limit && !lacksDocument {
-			why, err = in.revise(ctx, found)
+			why, err = revise(ctx, found)
 		}
 		if why == "" && err == nil && found.Plan != nil {
 			why, err = in.takePlan(ctx, found)
@@ -255,8 +262,8 @@ func (in *Init) Target() (targets.Target, error) {
 	return t, err
 }
 
-// take puts the findings into the draft.
-func (in *Init) take(f *Findings) {
+// takeServers puts into the draft how the service has used its database and its broker.
+func (in *Init) takeServers(f *Findings) {
 	m, d := &in.Draft.Manifest, &in.Draft
 	if in.takeBroker(f); f.HasCreatedTables && len(m.Schema.Run) == 0 && !in.isGiven[Schema.Key()] {
 		m.Schema.ByApp = true
@@ -266,7 +273,12 @@ func (in *Init) take(f *Findings) {
 		m.Broker.Kind = string(brokers.Of(m.Broker.Kind).Kind)
 		d.Note(Broker.Key(), "The service spoke to %s at %s:%d.", brokers.Of(m.Broker.Kind).DisplayName, f.Attempts[i].Host, f.Attempts[i].Port)
 	}
-	if f.PlaceWhy != "" {
+}
+
+// take puts the findings into the draft.
+func (in *Init) take(f *Findings) {
+	m, d := &in.Draft.Manifest, &in.Draft
+	if in.takeServers(f); f.PlaceWhy != "" {
 		m.App.Place = append(f.PlaceSteps, f.Place)
 		d.Note(Request.Key(), "%s", f.PlaceWhy)
 	}

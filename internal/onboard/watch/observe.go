@@ -26,6 +26,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -84,6 +85,8 @@ type Options struct {
 	LacksDestination func([]isolate.Attempt) bool
 	// OnProgress is told what happens next. It may be nil.
 	OnProgress func(text string)
+	// recorder is set if the owner sends the requests.
+	recorder *Recorder
 }
 
 var errStopped = errors.New("the service has to start again")
@@ -104,7 +107,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	var out trial.Outcome
 	job, err := s.NewJob(ctx, o.Target)
 	if err == nil {
-		out, err = job.RunLive(ctx, w.traffic.observe, w.watchUnlessStopped)
+		out, err = job.RunLive(ctx, w.observe, w.watchUnlessStopped)
 		w.found.Destinations, w.found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
 		w.found.mayManageTables = w.traffic.mayManageTables.Load()
 		w.found.hasRelayFinished = hasRelayFinished(out.History)
@@ -156,6 +159,12 @@ type watcher struct {
 	isPollMeasured     bool
 	// delays waits for the goroutine that holds back the events of the watched orders.
 	delays sync.WaitGroup
+}
+
+func (w *watcher) observe(o wire.Observation) {
+	if w.traffic.observe(o); w.recorder != nil {
+		w.recorder.last.seen.observe(o)
+	}
 }
 
 func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) error {
@@ -224,7 +233,14 @@ func (w *watcher) timeToCreateTopic(startTime time.Duration) time.Duration {
 }
 
 func (w *watcher) watch(ctx context.Context) error {
-	if err := w.startRoles(ctx); err != nil {
+	if w.recorder != nil {
+		return w.offerToOwner(ctx, w.recorder)
+	}
+	if err := w.startRoles(ctx, w.startRelayAndConsumers); err != nil {
+		return err
+	}
+	err := w.live.DB.SeparateSequences(ctx)
+	if w.live.BeginSchedule(); err != nil {
 		return err
 	}
 	if w.Survey != nil {
@@ -293,7 +309,7 @@ func (w *watcher) watch(ctx context.Context) error {
 }
 
 // startRoles starts the app before the other roles, which may need the tables that it creates.
-func (w *watcher) startRoles(ctx context.Context) error {
+func (w *watcher) startRoles(ctx context.Context, startOthers func(context.Context) error) error {
 	before, err := w.readTables(ctx)
 	if err != nil {
 		return err
@@ -314,15 +330,11 @@ func (w *watcher) startRoles(ctx context.Context) error {
 	if w.found.HasCreatedTables = len(after) > len(before); w.found.HasCreatedTables && w.KeepsSchema {
 		w.found.SchemaByApp = w.live.KeepSchema(ctx, w.appStartTime)
 	}
-	if err := w.startRelayAndConsumers(ctx); err != nil {
+	if err := startOthers(ctx); err != nil {
 		return err
 	}
 	if err := w.passBacklog(ctx); err != nil {
 		return err
 	}
-	if err := w.runSetup(ctx); err != nil {
-		return err
-	}
-	defer w.live.BeginSchedule()
-	return w.live.DB.SeparateSequences(ctx)
+	return w.runSetup(ctx)
 }

@@ -13,66 +13,85 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/capture"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
-// offer is one start of the service during a recording. It never skips the clock, which would let a person's login expire.
+// offer is one start of the service during a recording. While that lasts it never skips the clock, which would let a person's login expire.
 type offer struct {
 	*watcher
-	recorder *Recorder
-	app      *target.Instance
-	end      context.CancelCauseFunc
+	seen *activity
+	app  *target.Instance
+	end  context.CancelCauseFunc
 	// reading guards the connection to the database.
 	reading sync.Mutex
 	// openWrites counts the writes that are not printed yet. Their events wait for that.
-	openWrites      atomic.Int32
-	shownEventCount int
-	isEventShown    map[string]bool
+	openWrites       atomic.Int32
+	workersStartedAt time.Time
+	// hasRequests is true once the service may have got one. requestCount counts those of the clients, and reading guards it.
+	hasRequests  bool
+	requestCount int
 }
+
+// maxShownRequests limits the lines for a test suite. Reading a request's rows also takes longer with each one before it.
+const maxShownRequests = 100
 
 // offerToOwner lets the recorder's clients use the service.
 func (w *watcher) offerToOwner(ctx context.Context, r *Recorder) error {
 	ctx, end := context.WithCancelCause(ctx)
-	o := &offer{watcher: w, recorder: r, app: w.live.Instances.Get(faults.App.Instance(0)), end: end, isEventShown: map[string]bool{}}
+	o := &offer{watcher: w, seen: r.last.seen, app: w.live.Instances.Get(faults.App.Instance(0)), end: end}
 	var waiting sync.WaitGroup
 	defer func() {
 		end(nil)
 		waiting.Wait()
 		o.withDatabase(ctx, nil) // a request may still be reading
+		o.noteProcesses()
 	}()
 	if err := o.open(ctx); err != nil {
 		return err
 	}
-	var hasEnded atomic.Bool
-	waiting.Go(func() {
-		r.awaitEnd(ctx)
-		hasEnded.Store(ctx.Err() == nil)
-	})
+	waiting.Go(func() { r.awaitEnd(ctx) })
 	warnOfLimit := sync.OnceFunc(func() { r.tell("record", "The recording is full. Further requests work, and are left out.") })
-	for !hasEnded.Load() {
+	for !r.hasEnded.Load() {
 		if wait.Sleep(ctx, pollInterval) != nil {
 			return context.Cause(ctx)
 		}
-		if err := w.live.Err(); err != nil && !o.app.Status().IsRunning { // the other roles can be fixed with the recorded requests
+		if err := w.live.Err(); err != nil {
 			return err
 		}
+		o.noteSubscriptions()
 		if o.showEvents(); r.proxy.IsFull() {
 			warnOfLimit()
 		}
 	}
-	r.last.result = o.finish(ctx)
-	return nil
+	return o.finish(ctx)
+}
+
+// noteProcesses keeps what the proxies do not show.
+func (o *offer) noteProcesses() {
+	o.noteSubscriptions()
+	for _, c := range o.consumers() {
+		process := o.instanceOf(c.Key)
+		ports, hasFinished := process.ListeningPorts(), strings.HasPrefix(process.Status().LastExitDescription, proc.State{Exited: true}.String())
+		o.seen.change(c.Key, func(p *programActivity) { p.listeningPorts, p.hasFinished = ports, hasFinished })
+	}
 }
 
 // open invites the clients, unless the service is already seen to lack something.
 func (o *offer) open(ctx context.Context) error {
 	r := o.recorder
+	if err := o.startRoles(ctx, o.startWorkers); err != nil {
+		return err
+	}
+	o.live.BeginSchedule()
 	tables, err := o.readTables(ctx)
 	if err != nil {
 		return err
@@ -80,11 +99,12 @@ func (o *offer) open(ctx context.Context) error {
 	if r.last.lacksTables = len(tables) == 0 && !r.in.isGiven[Schema.Key()]; r.last.lacksTables {
 		return o.app.NewError(target.StageOrder, "has no tables", "")
 	}
-	o.traffic.withLock(func() { o.traffic.missingTableError, o.traffic.messageLimit = "", maxMessages*har.MaxWrites })
-	if err := r.listen(cmp.Or(o.Target.App.Port, r.in.appPort(), usualPort)); err != nil {
+	o.traffic.withLock(func() { o.traffic.missingTableError = "" })
+	if err := r.listen(cmp.Or(o.Target.App.Port, r.in.appPort(), hints.LocalPort(r.Command), hints.UsualPort(o.Target.App.Start), usualPort)); err != nil {
 		return err
 	}
 	o.awaitRestart(ctx)
+	o.hasRequests = true
 	for _, x := range r.proxy.Attach(ctx, o) {
 		r.tell("record", "%s. It had another answer before the restart, so you may have to repeat it.", describeExchange(x))
 	}
@@ -94,17 +114,25 @@ func (o *offer) open(ctx context.Context) error {
 	return r.invite(ctx)
 }
 
-// finish shows the last events, and says what the recording is worth.
+// finish watches what follows from the last requests, unless the recording is of no use.
 func (o *offer) finish(ctx context.Context) error {
 	r := o.recorder
-	_ = wait.Sleep(ctx, quietTime) // the recording has ended even if the service is stopped now
-	o.showEvents()
-	if failure := r.commandFailure(); failure != "" {
-		r.tell("record", "%s. Only the requests that have worked count.", failure)
+	if r.last.unusable = o.explainUnusable(); r.last.unusable != nil || r.shouldRepeatCommand() {
+		return o.live.Err()
 	}
-	_, unusable := r.recording()
+	if err := o.awaitLateWork(ctx); err != nil {
+		return err
+	}
+	o.awaitRestart(ctx)
+	o.found.servicesWithQueues = o.live.Instances.ServicesWithQueues(ctx)
+	return cmp.Or(context.Cause(ctx), o.live.Err())
+}
+
+func (o *offer) explainUnusable() error {
+	r := o.recorder
+	unusable := whyUnusable(r.proxy.Exchanges())
 	if unusable == nil {
-		return errRecorded
+		return nil
 	}
 	exchanges := r.proxy.Exchanges()
 	if i := slices.IndexFunc(exchanges, hasFailed); i >= 0 {
@@ -123,10 +151,11 @@ func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
 		defer o.openWrites.Add(-1)
 	}
 	o.collectSecrets(*x)
-	begin := o.live.Elapsed()
+	begin, writeCount := o.live.Elapsed(), o.seen.of(manifest.RoleApp).writeCount
 	if send(); hasFailed(*x) {
 		_ = wait.Sleep(ctx, 3*pollInterval) // a refused connection or the app's exit may be noticed after the answer
 	}
+	x.HasRows = o.seen.of(manifest.RoleApp).writeCount > writeCount
 	if o.awaitRestart(ctx); capture.IsAsset(*x) {
 		return
 	}
@@ -136,13 +165,24 @@ func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
 			o.end(o.app.NewError(target.StageOrder, "failed at "+describeExchange(*x), ""))
 			return
 		}
-		text := describeExchange(*x)
-		if x.IsWrite() {
-			rows := o.rowsSince(ctx, begin)
-			x.HasRows, text = rows != "", text+", "+cmp.Or(rows, "no rows")
-		}
-		o.recorder.tell("request", "%s", text)
+		o.showRequest(ctx, x, begin)
 	})
+}
+
+// showRequest also corrects [har.Exchange.HasRows] by the log of the database, which knows of rollbacks.
+func (o *offer) showRequest(ctx context.Context, x *har.Exchange, begin time.Duration) {
+	text := describeExchange(*x)
+	if o.requestCount++; o.requestCount > maxShownRequests {
+		if hasFailed(*x) || o.requestCount%maxShownRequests == 1 {
+			o.recorder.tell("request", "%s (number %d; the others are recorded without a line)", text, o.requestCount)
+		}
+		return
+	}
+	if x.MayWrite() {
+		rows := o.rowsSince(ctx, begin)
+		x.HasRows, text = rows != "", text+", "+cmp.Or(rows, "no rows")
+	}
+	o.recorder.tell("request", "%s", text)
 }
 
 // collectSecrets has a request's secrets masked before the service's log or the command's output can repeat them.
@@ -180,7 +220,7 @@ func (o *offer) awaitRestart(ctx context.Context) {
 
 func (o *offer) mayLackSomething() (mayLack bool) {
 	o.traffic.withLock(func() { mayLack = o.traffic.missingTableError != "" || !o.traffic.hasAppLoggedIn })
-	return !o.recorder.passesFailures && (mayLack || o.lacksDestination())
+	return mayLack && !o.recorder.passesFailures || o.recorder.in.mayLackSTARTTLS(o.seen)
 }
 
 // rowsSince lists what the app has committed since that time, as in "insert orders, insert outbox".
@@ -201,17 +241,12 @@ func (o *offer) rowsSince(ctx context.Context, begin time.Duration) string {
 
 // showEvents prints each event once, however often a relay tries to publish it.
 func (o *offer) showEvents() {
-	published := o.traffic.published()
 	if o.openWrites.Load() > 0 {
 		return
 	}
-	for _, p := range published[o.shownEventCount:] {
-		if key := fmt.Sprint(p.Topic, p.Header, string(p.Body)); !o.isEventShown[key] {
-			o.isEventShown[key] = true
-			o.recorder.tell("event", "%s, from the %s", withoutTokens(p.Topic), p.role)
-		}
+	for _, line := range o.seen.takeEventLines() {
+		o.recorder.tell("event", "%s", line)
 	}
-	o.shownEventCount = len(published)
 }
 
 func describeExchange(x har.Exchange) string {

@@ -6,13 +6,21 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 
+	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/capture"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 )
 
@@ -43,16 +51,23 @@ type Recorder struct {
 	// passesFailures lets the clients see a failed request, because an earlier one has shown nothing that init could supply.
 	passesFailures bool
 	printing       sync.Mutex
+	// hasEnded means that no client sends any more. A later start only gets the recorded requests.
+	hasEnded           atomic.Bool
+	hasRepeatedCommand bool
+
+	// These fields hold the result of [Recorder.Record].
+	exchanges   []har.Exchange
+	offeredPort int
+	found       *Findings
 }
 
 // offerEnd says what has ended one start during a recording.
 type offerEnd struct {
 	lacksTables, hasFailedRequest bool
-	// result is set once the user has ended the recording. It is errRecorded, or the reason why the requests are of no use.
-	result error
+	// unusable says why the requests of a recording that has ended are of no use.
+	unusable error
+	seen     *activity
 }
-
-var errRecorded = errors.New("the recording has ended")
 
 // NewRecorder takes the service's port at once, if the folder names it. Call it after [Init.Propose], and close the result.
 func (in *Init) NewRecorder(o RecordOptions) (*Recorder, error) {
@@ -80,6 +95,7 @@ func (r *Recorder) Close() {
 	}
 	if r.proxy != nil {
 		r.proxy.Close()
+		r.exchanges, r.offeredPort = r.proxy.Exchanges(), r.proxy.Port
 	}
 	r.command, r.proxy = nil, nil
 }
@@ -87,34 +103,95 @@ func (r *Recorder) Close() {
 // HasRequests reports whether the draft has got the recording.
 func (r *Recorder) HasRequests() bool { return !r.in.lacksRequests() }
 
-// Watch records the requests, and then does what [Init.Watch] does.
-func (r *Recorder) Watch(ctx context.Context, s *session.Session) (*Findings, error) {
-	defer r.Close()
-	r.guard = s.Guard
-	found, err := r.record(ctx, func(ctx context.Context, o Options) (*Findings, error) {
-		o.Survey, r.last = &SurveyOptions{recorder: r}, offerEnd{}
-		found, err := buildAndObserve(ctx, s, o)
-		if r.last.lacksTables {
-			found.LacksTables = true
-		}
-		return found, cmp.Or(err, r.last.result)
-	})
-	if err != nil && !errors.Is(err, errRecorded) {
+// Exchanges returns the requests of [Recorder.Record], with the answers of its last start.
+func (r *Recorder) Exchanges() []har.Exchange { return r.exchanges }
+
+// OfferedPort returns the port at which the clients of [Recorder.Record] have reached the service.
+func (r *Recorder) OfferedPort() int { return r.offeredPort }
+
+// LastStart returns what the last start of [Recorder.Record] has shown, such as the refused connections. It has no keys of an order.
+func (r *Recorder) LastStart() *Findings { return r.found }
+
+// Record takes the owner's requests, and frees the port. The draft then describes the processes and the servers with which those
+// requests work, and has no order. The findings are nil unless the service has failed.
+func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings, err error) {
+	in, untriedRelays := r.in, r.in.untriedRelays
+	r.guard, in.untriedRelays = s.Guard, nil // no other process takes the place of one that fails
+	in.presumeSchema()
+	in.addAllProcesses()
+	r.found, err = r.record(ctx, r.starterOn(s))
+	in.presumed, in.untriedRelays = presumed{}, untriedRelays
+	if failure := r.commandFailure(); failure != "" {
+		r.tell("record", "%s. Only the requests that have worked count.", failure)
+	}
+	if r.Close(); err != nil {
 		return nil, err
 	}
-	recording, unusable := r.recording()
-	if r.Close(); unusable != nil {
-		if found == nil {
-			return nil, RecordError{unusable}
-		}
-		if r.in.take(found); found.LogsDir != "" && r.maskLogs(found.LogsDir) != nil {
+	found := r.found
+	if in.takeServers(found); found.Failure != nil {
+		if in.adviseOnEmptyAnswer(found); found.LogsDir != "" && r.maskLogs(found.LogsDir) != nil {
 			found.LogsDir = "" // so they are not kept
 		}
 		return found, nil
 	}
-	r.in.takeRecording(recording)
-	r.in.Tell(LabelRetry, "The recording has ended. The service gets a new database, and init sends the requests itself.")
-	return r.in.watchWith(ctx, starterOn(s))
+	if found.WasStopped {
+		return nil, RecordError{errors.New("the service still lacks a server or a topic after many starts; name them with --broker-kind, --topic or --service")}
+	}
+	in.takeConsumers(found)
+	in.assignRoles(r.last.seen)
+	in.chooseFirstDestination(found.Attempts, r.last.seen)
+	in.applyEnv()
+	return nil, r.last.unusable
+}
+
+// DeriveOrder looks for an order among the requests of [Recorder.Record], and then does what [Init.Watch] does.
+func (r *Recorder) DeriveOrder(ctx context.Context, s *session.Session) (*Findings, error) {
+	recording, err := har.FromExchanges(r.exchanges)
+	if err != nil {
+		return nil, RecordError{err}
+	}
+	in := r.in
+	in.withdrawOtherProcesses()
+	in.untriedRelays = slices.DeleteFunc(in.untriedRelays, func(p hints.Proposal) bool { return p.Text == in.proposedRelay.Text })
+	in.takeRecording(recording)
+	in.Tell(LabelRetry, "The recording has ended. The service gets a new database, and init sends the requests itself.")
+	return in.watchWith(ctx, starterOn(s))
+}
+
+func (r *Recorder) starterOn(s *session.Session) starter {
+	return func(ctx context.Context, o Options) (*Findings, error) {
+		o.recorder, r.last = r, offerEnd{seen: newActivity()}
+		o.ShouldStop = func(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
+			return r.in.shouldRestart(attempts, uses) || len(r.in.missingReceivers(attempts)) > 0
+		}
+		found, err := buildAndObserve(ctx, s, o)
+		if r.last.lacksTables {
+			found.LacksTables = true
+		}
+		return found, err
+	}
+}
+
+// revise is the [reviser] of a recording. It supplies all that it can at once, because the clients wait for each start.
+func (r *Recorder) revise(ctx context.Context, f *Findings) (why string, err error) {
+	in := r.in
+	var reasons []string
+	if !f.WasStopped && in.mayLackSTARTTLS(r.last.seen) {
+		reasons = append(reasons, in.OfferTLS("The service connected to a mail server that offered no TLS, and sent no mail."))
+	}
+	reasons = slices.Concat(reasons, in.fitFurtherTopics(f), in.supplyReceivers(f.Attempts))
+	switch {
+	case in.shouldRestart(f.Attempts, f.Destinations):
+		why, err = in.revise(ctx, f)
+	case len(reasons) > 0:
+	case f.Failure == nil && !f.WasStopped:
+		why = in.useQueueAsBroker(f)
+	default:
+		if why = in.moveFinishedProcess(f.FailedProgram, r.last.seen); why == "" {
+			why, err = in.revise(ctx, f)
+		}
+	}
+	return strings.TrimSpace(strings.Join(append(reasons, why), " ")), err
 }
 
 // maskLogs hides the secrets that became known only after the processes had started.
@@ -131,31 +208,37 @@ func (r *Recorder) maskLogs(dir string) error {
 	})
 }
 
-// record returns errRecorded if there are requests, or else the findings of the start that has failed.
+// record returns the findings of the last start.
 func (r *Recorder) record(ctx context.Context, start starter) (*Findings, error) {
-	for mayRepeatCommand := true; ; {
-		found, err := r.in.startUntilSettled(ctx, start, maxStarts)
+	for {
+		found, err := r.in.startAndRevise(ctx, start, r.revise, maxStarts+manifest.MaxDestinations)
 		switch {
-		case ctx.Err() != nil:
-			return nil, ctx.Err()
-		case err == nil && r.last.hasFailedRequest && !found.LacksTables:
+		case ctx.Err() != nil, err != nil:
+			return nil, cmp.Or(ctx.Err(), err)
+		case r.last.hasFailedRequest && !found.LacksTables && !r.passesFailures:
 			r.passesFailures = true
 			r.tell(LabelRetry, "The service seems to lack nothing that init can supply, so the recording goes on.")
-		case r.commandFailure() != "" && r.offerCount > 1 && mayRepeatCommand:
+		case found.Failure == nil && r.shouldRepeatCommand():
 			r.tell(LabelRetry, "The command may have failed because the service was restarted, so it runs once more.")
 			r.proxy.Forget()
-			r.command, r.offerCount, mayRepeatCommand = nil, 0, false
+			r.hasEnded.Store(false)
+			r.command, r.offerCount, r.hasRepeatedCommand = nil, 0, true
 		default:
-			return found, err
+			return found, nil
 		}
 	}
 }
 
-func (r *Recorder) recording() (har.Recording, error) {
-	if r.proxy == nil {
-		return har.FromExchanges(nil)
+func (r *Recorder) shouldRepeatCommand() bool {
+	return r.commandFailure() != "" && r.offerCount > 1 && !r.hasRepeatedCommand
+}
+
+// whyUnusable returns nil if a request may have changed something.
+func whyUnusable(exchanges []har.Exchange) error {
+	if slices.ContainsFunc(exchanges, func(x har.Exchange) bool { return x.MayWrite() && x.Status < http.StatusBadRequest }) {
+		return nil
 	}
-	return har.FromExchanges(r.proxy.Exchanges())
+	return fmt.Errorf("none of the %d recorded requests is a write that worked; send one that changes something while you record", len(exchanges))
 }
 
 // tell may be called by several requests at once.
@@ -168,10 +251,11 @@ func (r *Recorder) tell(label, format string, args ...any) {
 // invite says where the service is, and starts the command.
 func (r *Recorder) invite(ctx context.Context) (err error) {
 	switch r.offerCount++; {
+	case r.hasEnded.Load():
 	case r.offerCount > 1:
 		r.tell("record", "The service is back, and has got the earlier requests again. The recording goes on.")
 	case len(r.Command) == 0:
-		r.tell("record", "The service is at http://localhost:%d. Place an order and do what may follow it, then press Enter here.", r.proxy.Port)
+		r.tell("record", "The service is at http://localhost:%d. Do all that should be tested, then press Enter here.", r.proxy.Port)
 	default:
 		r.tell("record", "The service is at http://localhost:%d until %s has ended.", r.proxy.Port, r.Command[0])
 		// The command outlives this start of the service.
@@ -191,6 +275,10 @@ func (r *Recorder) showOutput(line string) {
 
 // awaitEnd returns when the user has ended the recording, or the context has ended.
 func (r *Recorder) awaitEnd(ctx context.Context) {
+	if r.hasEnded.Load() {
+		return
+	}
+	defer func() { r.hasEnded.Store(ctx.Err() == nil) }()
 	if r.command != nil {
 		select {
 		case <-r.command.Done():
@@ -199,7 +287,7 @@ func (r *Recorder) awaitEnd(ctx context.Context) {
 		return
 	}
 	for r.AwaitEnter(ctx) == nil {
-		_, unusable := r.recording()
+		unusable := whyUnusable(r.proxy.Exchanges())
 		if unusable == nil {
 			return
 		}

@@ -49,17 +49,12 @@ type SurveyOptions struct {
 	DocumentName string
 	IsGiven      bool
 	APIKey       string
-	// recorder is set if the owner sends the requests, so that no route is tried.
-	recorder *Recorder
 }
 
 const fixForNoRequest = "record your requests with --record, or give one that places an order with --request"
 
 // surveyRoutes tries the routes of the service's OpenAPI document.
 func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
-	if r := w.Survey.recorder; r != nil {
-		return w.offerToOwner(ctx, r)
-	}
 	f, app := w.found, w.live.Instances.Get(faults.App.Instance(0))
 	if f.apiDocument, f.APIDocumentPath = w.Survey.Document, w.Survey.DocumentName; !w.Survey.IsGiven {
 		if unread := w.findAPIDocument(ctx); f.APIDocumentPath == "" {

@@ -63,7 +63,7 @@ func (in *Init) applySweepers() {
 	if m.Relay.InApp || !in.doesPublisherHostSweepers() {
 		key, host = manifest.RoleApp, &m.App.Process
 	}
-	host.Beside = nil
+	m.App.Beside, m.Relay.Beside = nil, nil
 	for i, p := range in.sweepers {
 		c, env := manifest.Command{Run: p.Command, Dir: p.Dir}, map[string]variable{}
 		settings := in.withGivenSettings(p.Settings)
@@ -72,7 +72,7 @@ func (in *Init) applySweepers() {
 		c.Settings, c.Env = in.referToFiles(fmt.Sprintf("%s.beside[%d]", key, i), env, in.originsOf(p, settings))
 		host.Beside = append(host.Beside, c)
 		in.addBuilds(p.Build)
-		in.Draft.Note(draft.Key(key+".beside"), "These processes looked for work in a table of the orders, so they may repair what a crash leaves behind.")
+		in.Draft.Note(draft.Key(key+".beside"), "These processes are deployed too, and may repair what a crash leaves behind.")
 	}
 }
 

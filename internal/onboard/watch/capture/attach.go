@@ -4,8 +4,10 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 )
 
@@ -24,6 +26,9 @@ func Play(ctx context.Context, s Service, exchanges []har.Exchange) error {
 	return context.Cause(ctx)
 }
 
+// maxPause limits a client's pause that is repeated. The client may have waited for a worker, whose result its next request needs.
+const maxPause = 2 * time.Second
+
 // Attach repeats the recording on a new start of the service, which then gets the clients' requests until the context ends.
 // It returns the writes that had worked, and have got another status now.
 func (p *Proxy) Attach(ctx context.Context, s Service) (changed []har.Exchange) {
@@ -31,6 +36,7 @@ func (p *Proxy) Attach(ctx context.Context, s Service) (changed []har.Exchange) 
 	renewals := &har.Renewals{}
 	for _, old := range p.Exchanges() {
 		x := renewals.Apply(old.Request())
+		_ = wait.Sleep(ctx, min(old.Pause, maxPause)) // the next line looks at the context
 		if repeat(ctx, s, &x); ctx.Err() != nil {
 			return nil
 		}

@@ -40,9 +40,10 @@ type Proxy struct {
 	server  *http.Server
 	serving sync.WaitGroup
 
-	mu      sync.Mutex
-	current *start
-	log     exchangeLog
+	mu           sync.Mutex
+	current      *start
+	log          exchangeLog
+	lastAnswerAt time.Time
 	// renewals lead from the values that clients have got from earlier starts to those of the current one.
 	renewals []*har.Renewals
 }
@@ -59,6 +60,7 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	sent.Pause = p.timeSinceAnswer()
 	for {
 		s, renewals, err := p.awaitStart(r.Context())
 		if err != nil {
@@ -76,6 +78,15 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 			return response, err
 		}
 	}
+}
+
+func (p *Proxy) timeSinceAnswer() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.lastAnswerAt.IsZero() {
+		return 0
+	}
+	return time.Since(p.lastAnswerAt)
 }
 
 func readRequest(r *http.Request) (x har.Exchange, err error) {
@@ -158,6 +169,7 @@ func (p *Proxy) keep(s *start, x *har.Exchange, response *http.Response) bool {
 	if s.ctx.Err() != nil {
 		return false
 	}
+	p.lastAnswerAt = time.Now()
 	if isKept := x.Status >= http.StatusOK && !IsAsset(*x) && p.log.add(x); isKept && !isJSON(response) {
 		response.Body = &recordedBody{response.Body, p, x}
 	}

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -23,13 +24,15 @@ type Exchange struct {
 	Answer            manifest.Message
 	// HasRows means that the service has committed something before it answered.
 	HasRows bool
+	// Pause is how long the client has waited after the answer before this one. It is not stored.
+	Pause time.Duration
 	// Supplies stands for the answer in a stored recording. It has the values that later requests send.
 	Supplies []AnswerValue
 }
 
 // Request returns the exchange as it was before it was sent.
 func (x Exchange) Request() Exchange {
-	return Exchange{Method: x.Method, Host: x.Host, URI: x.URI, Header: x.Header, Body: x.Body}
+	return Exchange{Method: x.Method, Host: x.Host, URI: x.URI, Header: x.Header, Body: x.Body, Pause: x.Pause}
 }
 
 // MayWrite is [Exchange.IsWrite], and also true for a GET that was seen to commit.

@@ -200,7 +200,8 @@ func (e entry) toRequest() manifest.Request {
 	for _, h := range append([]pair{{"Content-Type", e.Request.PostData.MimeType}}, e.Request.Headers...) {
 		name := canonicalName(h.Name)
 		isDefault := name == "Content-Type" && (r.Body == "" || h.Value == "application/json") || name == "Accept" && strings.Contains(h.Value, "*/*")
-		if h.Value != "" && !isDefault && !browserHeader.MatchString(name) {
+		isOfGateway := !e.isFromFile() && strings.HasPrefix(name, "X-Forwarded-") // the request has worked with it in a trial
+		if isKept := isOfGateway || !browserHeader.MatchString(name); isKept && h.Value != "" && !isDefault {
 			r.Headers[name] = manifest.Escape(h.Value)
 		}
 	}

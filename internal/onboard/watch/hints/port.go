@@ -1,0 +1,32 @@
+package hints
+
+import (
+	"strconv"
+	"strings"
+)
+
+// UsualPort returns the port at which the owner reaches a web server that is started without one, or 0.
+func UsualPort(command []string) int {
+	switch p, line := (patterns{}), strings.Join(command, " "); {
+	case p.matches(webServer+`|artisan serve`, line):
+		return 8000
+	case p.matches(`\bflask\b.* run\b`, line):
+		return 5000
+	case p.matches(`\b(rails s(erver)?|puma|next (dev|start))\b`, line):
+		return 3000
+	}
+	return 0
+}
+
+// LocalPort returns the port of the first address of this machine among the words of a client's command, or 0.
+func LocalPort(command []string) int {
+	match := patterns{}.compiled(`(?:^|[ ='"])(?:http://)?(?:localhost|127\.0\.0\.1):(\d+)`).FindStringSubmatch(strings.Join(command, " "))
+	if match == nil {
+		return 0
+	}
+	port, err := strconv.ParseUint(match[1], 10, 16)
+	if err != nil {
+		return 0
+	}
+	return int(port)
+}

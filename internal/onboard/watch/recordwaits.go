@@ -1,0 +1,83 @@
+package watch
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// This file waits for the background processes of a recording: before its first request, and after its last.
+
+// startWorkers waits until each process has subscribed, or seems to be no consumer.
+func (o *offer) startWorkers(ctx context.Context) error {
+	o.workersStartedAt = time.Now()
+	if err := o.live.Start(ctx, faults.Relay, faults.Consumer); err != nil {
+		return err
+	}
+	return o.await(ctx, eventPatience, func() (bool, error) {
+		o.noteSubscriptions()
+		return o.Target.CallsConsumer() || !slices.ContainsFunc(o.consumers(), o.mayStillSubscribe), nil
+	})
+}
+
+// mayStillSubscribe expects a process to need a similar time to start as the app, which comes from the same repository.
+func (o *offer) mayStillSubscribe(c manifest.ConsumerProgram) bool {
+	switch p := o.seen.of(c.Key); {
+	case p.hasSubscribed:
+		return false
+	case p.usesBroker && o.recorder.in.isGivenConsumer(c.Key) && !p.polls:
+		return true
+	case p.polls && !p.usesBroker:
+		return false
+	}
+	return time.Since(o.workersStartedAt) < outlook.SettlingTime+3*o.appStartTime
+}
+
+// noteSubscriptions takes the time only before the first message. A later subscription may have needed that message's topic.
+func (o *offer) noteSubscriptions() {
+	for _, c := range o.consumers() {
+		if o.seen.of(c.Key).hasSubscribed || !o.instanceOf(c.Key).HasSubscribed() {
+			continue
+		}
+		o.seen.change(c.Key, func(p *programActivity) { p.hasSubscribed = true })
+		if count, _ := o.seen.sentTo(faults.Broker); count == 0 || !o.hasRequests {
+			o.found.Consumers[c.Key].TimeToSubscribe = time.Since(o.workersStartedAt)
+		}
+	}
+}
+
+// awaitLateWork lets a slow relay show where it sends. No client is left whose login could expire, so the clock may skip.
+func (o *offer) awaitLateWork(ctx context.Context) error {
+	o.OnProgress("waiting for what follows from the requests")
+	if err := o.awaitSilence(ctx); err != nil {
+		return err
+	}
+	begin, end, count := time.Now(), o.live.Elapsed()+outlook.SlowestPollTime, o.seen.sentInAll()
+	err := o.await(ctx, eventPatience, func() (bool, error) {
+		o.showEvents()
+		if hasWaitedEnough := o.seen.sentInAll() > 0 && time.Since(begin) > usualPollTime; hasWaitedEnough || o.live.Elapsed() >= end {
+			return true, nil
+		}
+		return false, o.live.SkipWhileIdle(ctx, min(end, o.live.Elapsed()+time.Minute))
+	})
+	if err != nil || o.seen.sentInAll() == count {
+		return err
+	}
+	return o.awaitSilence(ctx)
+}
+
+// awaitSilence waits until no message is sent. One in a while is a heartbeat.
+func (o *offer) awaitSilence(ctx context.Context) error {
+	count, changedAt := o.seen.sentInAll(), time.Now()
+	return o.await(ctx, eventPatience, func() (bool, error) {
+		if n := o.seen.sentInAll(); n > count+1 {
+			count, changedAt = n, time.Now()
+		}
+		o.showEvents()
+		return time.Since(changedAt) >= quietTime, nil
+	})
+}
