@@ -86,6 +86,7 @@ func (w *watcher) noteFailedPublisher(err error) {
 	}
 	if e.Stage != target.StageOrder && e.Stage != target.StageCommitted {
 		w.found.hasPublisherFailedAtWork, w.found.refusedTLS = true, w.live.Instances.RefusedTLSByRole()[w.live.Publisher]
+		w.found.hasRelayPublished = slices.ContainsFunc(w.traffic.published(), func(p publish) bool { return p.role == faults.Relay })
 	}
 }
 

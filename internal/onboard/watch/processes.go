@@ -103,7 +103,8 @@ func (in *Init) startableProcesses(isLeftOut func(hints.Deployed) bool) []hints.
 
 // findRelay tries the other processes if nothing has published the events, and then asks the user.
 func (in *Init) findRelay(ctx context.Context, start starter, found *Findings) (*Findings, error) {
-	if found.LacksTables || !found.IsUnpolled && found.FailedProgram != manifest.RoleRelay {
+	mayBeWrongRelay := found.FailedProgram == manifest.RoleRelay && !found.hasRelayPublished
+	if found.LacksTables || !found.IsUnpolled && !mayBeWrongRelay {
 		return found, nil
 	}
 	for _, d := range in.possibleRelays() {
@@ -134,7 +135,7 @@ func showsRelay(f *Findings) bool {
 	return f.hasRelayPublished || hasRunHandlers
 }
 
-// findConsumers adds each process that has an effect for the events to a draft that works.
+// findConsumers adds each process that has an effect for the events to a draft that works. It ends at one that fails on the events.
 func (in *Init) findConsumers(ctx context.Context, start starter, found *Findings) (*Findings, error) {
 	isRelay := func(d hints.Deployed) bool { return found.isRelayOnlySubscriber && d.Is(in.proposedRelay) }
 	if found.hasRelayReceived && in.hasUnknownRelay() { // a second copy of that process would take away its messages
@@ -146,7 +147,7 @@ func (in *Init) findConsumers(ctx context.Context, start starter, found *Finding
 		if !isOther && !isRelay(d) || in.whyNoConsumer(d) != "" {
 			continue
 		}
-		if triedCount++; triedCount > maxTriedProcesses || ctx.Err() != nil {
+		if triedCount++; triedCount > maxTriedProcesses || ctx.Err() != nil || found.Failure != nil {
 			break
 		}
 		in.Tell(LabelRetry, fmt.Sprintf("%s (%s) may consume the events: %s", d.Name, d.Source, d.Text))
@@ -167,7 +168,7 @@ func (in *Init) adoptUnlessWorse(ctx context.Context, start starter, next *Init,
 		in.ruledOutSweepers = append(in.ruledOutSweepers, next.triedConsumer)
 		return found, "it could not be tried: " + err.Error()
 	}
-	if why := whyWorse(f, found, next.triedConsumer); why != "" {
+	if why := whyWorse(f, found, next.triedConsumer); why != "" && !f.failsOnEvents(next.triedConsumer) {
 		if onlyPolls := f.lacksSubscription && f.hasConsumerPolled; !onlyPolls {
 			in.ruledOutSweepers = append(in.ruledOutSweepers, next.triedConsumer)
 		}

@@ -337,6 +337,7 @@ func (in *Init) tryNextStart(f *Findings) (why string) {
 func (in *Init) tryOtherProcess(f *Findings) (why string) {
 	hasRelayFailed := f.Failure.Step == diagnosis.Relay || f.FailedProgram == manifest.RoleRelay
 	switch {
+	case hasRelayFailed && f.hasRelayPublished: // it is the relay, and its end is the finding
 	case hasRelayFailed && !in.isGiven[Relay.Key()] && len(in.untriedRelays) > 0:
 		return in.tryNextRelay()
 	case f.Failure.Step == diagnosis.App:

@@ -38,6 +38,8 @@ type Delivery struct {
 type Effects struct {
 	Footprint manifest.Footprint
 	Why       string
+	// AreCallsInVain means that the program has made a call for each event, and that none counts as its effect.
+	AreCallsInVain bool
 }
 
 // AreKnown reports whether the program was seen to commit something for each event.
@@ -81,7 +83,10 @@ func (s Seen) effectsOf(p Program, k Keys, rows OrderRows, ids []string) (_ Effe
 	})
 	switch {
 	case len(learned) == 0 && len(record.Calls) > 0:
-		return Effects{Why: "The consumer made calls, but it repeated them or recorded a failure. It may need another answer, which the key answer of its destination gives."}, nil
+		return Effects{
+			AreCallsInVain: len(record.Calls) >= countEvents(record.Deliveries),
+			Why:            "The consumer made calls, but it repeated them or recorded a failure. It may need another answer, which the key answer of its destination gives.",
+		}, nil
 	case len(learned) == 0:
 		return Effects{Why: "The consumer committed no effect that all its events have, except perhaps a record of a failure."}, nil
 	case k.Type.Value == "" && !getsAll:
@@ -91,7 +96,15 @@ func (s Seen) effectsOf(p Program, k Keys, rows OrderRows, ids []string) (_ Effe
 	if len(record.Calls) > 0 {
 		why += " It wants each call at least once too, so remove one that may get lost by design."
 	}
-	return Effects{learned, why}, describeUnchecked(p.Key, learned, record)
+	return Effects{Footprint: learned, Why: why}, describeUnchecked(p.Key, learned, record)
+}
+
+func countEvents(deliveries []footprint.Delivery) int {
+	isDelivered := map[string]bool{}
+	for _, d := range deliveries {
+		isDelivered[d.ID] = true
+	}
+	return len(isDelivered)
 }
 
 const meaningOfVerbs = "A run wants each insert of a row and each adjust of a number once, and each set and delete at least once."

@@ -24,7 +24,7 @@ func (st *Study) Handlers() Effects {
 	if delete(learned, triedOperation); len(learned[manifest.OperationPlace]) == 0 {
 		return Effects{Why: "Nothing was committed for each order after its own commit."}
 	}
-	return Effects{learned, "This was committed for each request after its own commit. " + meaningOfVerbs}
+	return Effects{Footprint: learned, Why: "This was committed for each request after its own commit. " + meaningOfVerbs}
 }
 
 // HasEffectsOfPlace returns a function that reports whether the handlers are done with a new order.
