@@ -23,6 +23,8 @@ type Record struct {
 	OrderTable string
 	// IsOldOrder reports whether an order from before the trial has the name. The function may be nil.
 	IsOldOrder func(name string) bool
+	// MachineNames stay out of what is learned.
+	MachineNames MachineNames
 }
 
 // Span is the time from the start of a fault to its end.

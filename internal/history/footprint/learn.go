@@ -32,7 +32,7 @@ func Learn(r Record) manifest.Footprint {
 }
 
 func newLearner(r Record) *learner {
-	l := &learner{index: newIndex(r.OrderTable), countsByProposal: map[proposal]map[*event]int{}, isInbox: map[string]bool{}}
+	l := &learner{index: newIndex(r.OrderTable), machineNames: r.MachineNames, countsByProposal: map[proposal]map[*event]int{}, isInbox: map[string]bool{}}
 	l.replay(r, func(e *event) { l.last = e }, l.addCommit)
 	return l
 }
@@ -77,6 +77,7 @@ func (p proposal) recordsFailure() bool {
 
 type learner struct {
 	*index
+	machineNames     MachineNames
 	last             *event
 	proposals        []proposal
 	countsByProposal map[proposal]map[*event]int
@@ -115,7 +116,7 @@ func (l *learner) addCommit(tx transaction) {
 		}
 		for _, e := range l.effectsOf(w) {
 			e.Table, e.Times = w.Table, 1
-			p := proposal{cause.Type, e}
+			p := proposal{cause.Type, l.machineNames.removeFrom(e)}
 			if l.countsByProposal[p] == nil {
 				l.proposals, l.countsByProposal[p] = append(l.proposals, p), map[*event]int{}
 			}

@@ -41,7 +41,7 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 	if w.Target.Handlers != nil {
 		seen.CallTimes = w.callTimes
 	}
-	seen.FurtherMessages, seen.Overtaken = w.furtherMessages(), w.overtaken
+	seen.FurtherMessages, seen.Overtaken, seen.MachineNames = w.furtherMessages(), w.overtaken, machineNames()
 	for _, p := range w.traffic.published() {
 		seen.Messages = append(seen.Messages, p.Message)
 		if p.role == faults.Relay {

@@ -129,7 +129,7 @@ func describeUnchecked(key string, f manifest.Footprint, r footprint.Record) (se
 
 // recordOf returns what a program got and committed, as a trial with these keys would read it.
 func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Record {
-	p, r := s.Programs[slices.IndexFunc(s.Programs, func(p Program) bool { return p.Key == programKey })], footprint.Record{OrderTable: rows.Table.BareName}
+	p, r := s.Programs[slices.IndexFunc(s.Programs, func(p Program) bool { return p.Key == programKey })], footprint.Record{OrderTable: rows.Table.BareName, MachineNames: s.MachineNames}
 	reader, err := manifest.CompileEvent(manifest.EventRules{Each: k.Each.Value, When: k.When.Value, Order: cmp.Or(s.OrderRule, k.Order.Value), ID: cmp.Or(s.IDRule, k.ID.Value), Type: k.Type.Value})
 	if err != nil {
 		return r

@@ -42,7 +42,7 @@ func callID(index int) string { return fmt.Sprint("call ", index) }
 
 // recordOfHandlers has a delivery for each request, also for those with which the first one was worked out.
 func (st *Study) recordOfHandlers() footprint.Record {
-	r, changes := footprint.Record{OrderTable: st.orders.Table.BareName}, st.seen.Changes
+	r, changes := footprint.Record{OrderTable: st.orders.Table.BareName, MachineNames: st.seen.MachineNames}, st.seen.Changes
 	isOfRequest := map[int]bool{}
 	for n, row := range st.log.rowsByTable[st.orders.Table] {
 		first := row.versions[0]

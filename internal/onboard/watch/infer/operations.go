@@ -166,7 +166,7 @@ func (st *Study) isSameInEveryTrial(name cellName, c cell, o Operation) bool {
 	isReference := slices.ContainsFunc(st.seen.Changes, func(other Change) bool {
 		return len(other.Definition.Key) == 1 && valueOf(other.Row, other.Definition.Key[0]) == c.value
 	})
-	return enumValuePattern.MatchString(c.value) && !isReference
+	return enumValuePattern.MatchString(c.value) && !isReference && !st.seen.MachineNames.AreIn(c.value)
 }
 
 // isSent reports whether the request has the value as a whole. A column of money adds zeros to it.

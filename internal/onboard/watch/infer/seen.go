@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -54,6 +55,8 @@ type Seen struct {
 	Overtaken []*Timeline
 	// CallTimes says when each request began. It is set only for a service that is known to have no broker.
 	CallTimes []time.Duration
+	// MachineNames stay out of the effects and the queries.
+	MachineNames footprint.MachineNames
 }
 
 // Order is an order that the service accepted.
