@@ -89,7 +89,7 @@ func InText(text string) (spans []Span) {
 	for _, at := range webToken.FindAllStringIndex(text, -1) {
 		spans = append(spans, Span{"token", at[0], at[1]})
 	}
-	return onlyLiterals(text, spans)
+	return onlyLiterals(text, append(spans, inAddresses(text)...))
 }
 
 // maxNesting is how deep a field may be inside the values of others, as an argument of GraphQL is inside JSON.
@@ -158,7 +158,7 @@ func InSetting(name, value string) []Span {
 	if strings.Contains(text, "://") { // the path of a webhook is its key
 		for _, at := range urlWord.FindAllStringSubmatchIndex(text, -1) {
 			if start, end := max(at[2], at[4]), max(at[3], at[5]); start >= 0 && looksRandom(text[start:end]) {
-				spans = append(spans, Span{name, start, end})
+				spans = slices.Insert(spans, 0, Span{name, start, end}) // the variable has the best name
 			}
 		}
 	} else if isSecretSetting(name, text) {

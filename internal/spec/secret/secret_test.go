@@ -34,6 +34,17 @@ func TestSecretsInRequestsAndCommands(t *testing.T) {
 	checkSpans(t, "abcd", func(word string) []Span { return InArgument("--routing-key", word) })
 }
 
+func TestSecretsInAddresses(t *testing.T) {
+	for _, text := range []string{
+		"POST /notes?key=«UUID»&folder=UUID&idempotency_key=UUID", "/health?auth=«made4711up»&sort_key=created_at&key={{.Saved.key}}",
+		"GET /done?code=«UUID»", "GET /cart?code=SUMMER25", "POST /ping/«UUID»/fail", "POST /folders/UUID/ping", "POST /ping/{{.ID}}",
+		"curl https://shop.example/webhooks/bank/«00112233aabbccdd»?a=b", "POST /webhooks/bank/v2", "/var/hooks/UUID",
+		"POST /in/«xMadeUp111xMadeUp222xMadeUp333xYZ»", "POST /notes/01ARZ3NDEKTSV4RRFFQ69G5FAV", "POST /shop.v1.OrderService/CreateOrderWithItemsAndShippingAddress",
+	} {
+		checkSpans(t, strings.ReplaceAll(text, "UUID", "12345678-aaaa-4bbb-8ccc-1234567890ab"), InText)
+	}
+}
+
 func TestSecretsInHeaders(t *testing.T) {
 	for _, line := range []string{
 		"Authorization: Bearer «abcd»", "Authorization: Bearer {{.Saved.TOKEN}}", "X-Shop-Key: «abcd»", "Idempotency-Key: MadeUp12345",
