@@ -27,7 +27,7 @@ type Record struct {
 	MachineNames MachineNames
 }
 
-// Span is the time from the start of a fault to its end.
+// Span is the time from the start of a fault or a request to its end.
 type Span struct{ From, To time.Duration }
 
 // Event is an event without its duplicates.

@@ -40,6 +40,8 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 	seen := infer.Seen{Orders: orders, OrderRule: w.OrderRule, IDRule: w.IDRule, MayBeCache: w.MayBeCache && !w.traffic.hasDelivery(), Type: infer.Key{Value: w.Target.Event.Type}, StepTables: w.stepTables, Transition: w.transition, HasTriedOnFirstOrder: w.sentBeforeOrders > 0}
 	if w.Target.Handlers != nil {
 		seen.CallTimes = w.callTimes
+	} else {
+		w.traffic.withLock(func() { seen.Requests = w.traffic.requests })
 	}
 	seen.FurtherMessages, seen.Overtaken, seen.MachineNames = w.furtherMessages(), w.overtaken, machineNames()
 	for _, p := range w.traffic.published() {

@@ -51,6 +51,9 @@ func (w *watcher) explainMissingEvents(seen infer.Seen) {
 	if w.traffic.destinations.Uses().MayMissUnnamedTopic(w.live.Publisher) {
 		fix = "it asked for the list of topics, so if it expects its topic to exist, name that topic with --topic; otherwise " + fix
 	}
+	if w.found.Handlers.AreOfRequests {
+		fix += "; if the later commits of a request are its handlers, give --broker-kind none"
+	}
 	err := publisher.NewError(trial.StageLog, what, cmp.Or(diagnosis.AdviceForFailedHandshake(w.live.History(), w.live.Publisher), fix))
 	if w.hasRefusedGuess && w.live.Publisher == faults.App {
 		err.Cause = "" // the last error in the log may be about that request

@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -42,6 +43,8 @@ func (w *watcher) call(ctx context.Context, token, operation string) target.Answ
 	defer w.traffic.withLock(func() { w.traffic.isPlacing = false })
 	w.callTimes = append(w.callTimes, w.live.Elapsed())
 	a := w.live.Place(ctx, scenario.Order{Order: token, Customer: "c1", Operation: operation})
+	span := footprint.Span{From: w.callTimes[len(w.callTimes)-1], To: w.live.Elapsed()}
+	w.traffic.withLock(func() { w.traffic.requests = append(w.traffic.requests, span) })
 	w.lastReply, w.wasLastCallAnswered = Reply{Status: a.Response.Status}, a.Response.Status != 0 || a.Outcome != properties.Unknown
 	if w.lastRedirect = ""; a.Response.Status/100 == 3 {
 		w.lastRedirect = a.Status

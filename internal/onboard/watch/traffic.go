@@ -12,6 +12,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
@@ -52,6 +53,8 @@ type traffic struct {
 	readCounts map[tableUse]int
 	// arePollsKnown is true once operations are tried. A read that finds nothing may then be one of a deleted order.
 	arePollsKnown bool
+	// requests has the time from each request to its answer.
+	requests []footprint.Span
 	// isPlacing is true while the app answers a request. What the app reads then is no poll.
 	isPlacing         bool
 	hasAppLoggedIn    bool

@@ -40,6 +40,8 @@ type Effects struct {
 	Why       string
 	// AreCallsInVain means that the program has made a call for each event, and that none counts as its effect.
 	AreCallsInVain bool
+	// AreOfRequests means that all that looked like the work of handlers was committed by the requests themselves.
+	AreOfRequests bool
 }
 
 // AreKnown reports whether the program was seen to commit something for each event.

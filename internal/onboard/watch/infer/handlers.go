@@ -24,7 +24,27 @@ func (st *Study) Handlers() Effects {
 	if delete(learned, triedOperation); len(learned[manifest.OperationPlace]) == 0 {
 		return Effects{Why: "Nothing was committed for each order after its own commit."}
 	}
+	if !st.isOutboxWorkedOffByApp() && all(learned[manifest.OperationPlace], st.isCommittedByRequests) {
+		return Effects{Why: "Each request made all its commits itself, before its answer.", AreOfRequests: true}
+	}
 	return Effects{Footprint: learned, Why: "This was committed for each request after its own commit. " + meaningOfVerbs}
+}
+
+// isOutboxWorkedOffByApp reports whether the app marks or deletes events. Its handlers may then be quicker than its answers.
+func (st *Study) isOutboxWorkedOffByApp() bool {
+	return slices.ContainsFunc(st.seen.Changes, func(c Change) bool {
+		isQueue := isOutbox(c.Definition) || c.Definition == st.outbox && st.outbox != st.orders.Table
+		return isQueue && !c.Adds() && c.Program == manifest.RoleApp
+	})
+}
+
+// isCommittedByRequests reports whether, since the first order, only the app has changed the effect's table, and only during requests.
+func (st *Study) isCommittedByRequests(e manifest.Effect) bool {
+	firstOrder := st.log.rowsByTable[st.orders.Table][0].versions[0].index
+	return all(st.seen.Changes[firstOrder:], func(c Change) bool {
+		isDuring := func(request footprint.Span) bool { return request.From <= c.At && c.At <= request.To }
+		return c.Table != e.Table || c.Program == manifest.RoleApp && slices.ContainsFunc(st.seen.Requests, isDuring)
+	})
 }
 
 // HasEffectsOfPlace returns a function that reports whether the handlers are done with a new order.

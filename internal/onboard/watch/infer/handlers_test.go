@@ -3,6 +3,9 @@ package infer
 import (
 	"fmt"
 	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 )
 
 func TestTheEffectsOfHandlers(t *testing.T) {
@@ -30,5 +33,27 @@ func TestARowThatIsKeyedByTheTokenIsNotTheOrder(t *testing.T) {
 	changes := []string{orderRow, `,INSERT readers name[text]:'TOKEN'`, outboxRow, markAsSent}
 	if got := (service{changes: changes, answer: `{"id":ROW}`}).watch().Infer(false).Committed.Value; got != "SELECT note, id FROM orders" {
 		t.Errorf("committed is %s", got)
+	}
+}
+
+func TestASecondCommitOfTheRequestIsNoHandler(t *testing.T) {
+	const note = `INSERT notes ref[text]:'TOKEN'`
+	for name, c := range map[string]struct {
+		changes      []string
+		timeToAnswer time.Duration
+		isHandler    bool
+	}{
+		"before the answer":         {[]string{orderRow, note}, time.Millisecond, false},
+		"after the answer":          {[]string{orderRow, note}, 0, true},
+		"quick, but from an outbox": {usualChanges(note), time.Millisecond, true},
+	} {
+		seen := service{changes: c.changes}.watch()
+		for i := range seen.Orders {
+			begin := time.Duration(i+1) * time.Second
+			seen.Requests = append(seen.Requests, footprint.Span{From: begin, To: begin + c.timeToAnswer})
+		}
+		if got := seen.Infer(false).Handlers; got.AreKnown() != c.isHandler || got.AreOfRequests == c.isHandler {
+			t.Errorf("%s: got %+v", name, got)
+		}
 	}
 }

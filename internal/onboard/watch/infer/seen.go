@@ -55,6 +55,8 @@ type Seen struct {
 	Overtaken []*Timeline
 	// CallTimes says when each request began. It is set only for a service that is known to have no broker.
 	CallTimes []time.Duration
+	// Requests has the time from each request to its answer. It is set only if CallTimes is not.
+	Requests []footprint.Span
 	// MachineNames stay out of the effects and the queries.
 	MachineNames footprint.MachineNames
 }
