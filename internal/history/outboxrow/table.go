@@ -83,11 +83,3 @@ func (t *Table) Member(column, columnType, path string) string {
 	}
 	return fmt.Sprintf(`NULLIF(JSON_UNQUOTE(JSON_EXTRACT(%s, '$."%s"')), 'null')`, column, strings.ReplaceAll(path, ",", `"."`))
 }
-
-// RepeatedRows returns what follows a FROM clause so that each row appears as often as the number says.
-func (t *Table) RepeatedRows(number string) string {
-	if t.isMySQL() {
-		return ", JSON_TABLE(CONCAT('[', REPEAT('0,', " + number + "), '0]'), '$[*]' COLUMNS (nth FOR ORDINALITY)) AS series WHERE series.nth > 1"
-	}
-	return ", generate_series(1, " + number + ")"
-}

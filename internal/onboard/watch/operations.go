@@ -69,7 +69,7 @@ func (x *explorer) chooseQueries(ctx context.Context) (map[*operation]infer.Quer
 			}
 		}
 		candidates := study.Queries(o.inferred(), others)
-		found := slices.IndexFunc(candidates, func(q infer.Query) bool { return x.isConfirmed(ctx, study, q) })
+		found := slices.IndexFunc(candidates, func(q infer.Query) bool { return q.IsTable || x.isConfirmed(ctx, study, q) })
 		whyNot := "no query showed its commit for all orders; write it by hand, with its committed query"
 		if found >= 0 {
 			if queries[o] = candidates[found]; queries[o].SharedWith == "" {

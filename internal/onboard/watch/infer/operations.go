@@ -3,7 +3,6 @@ package infer
 import (
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
@@ -53,7 +52,29 @@ func (st *Study) ChangedTable(operation string) (_ Query, found bool) {
 	if !found {
 		return Query{}, false
 	}
-	return Query{Key: Key{r.table().BareName, "The request changed a row of the order in this table."}, IsTable: true}, true
+	return query{route: r, form: tableChanges}.asTable(), true
+}
+
+func (q query) asTable() Query {
+	return Query{Key: Key{q.route.table().BareName, "The request changed a row of the order in this table."}, IsTable: true, query: q}
+}
+
+// tablesInPlaceOfQueries returns the tables in which each request, before its answer, has made a change that a plain query shows badly.
+func (st *Study) tablesInPlaceOfQueries(routes []route, runs []run) (tables []Query) {
+	for _, r := range routes {
+		if !all(runs, func(sample run) bool { return len(st.changesOn(r, sample, sample.Answered)) > 0 }) {
+			continue
+		}
+		for _, c := range st.changesOn(r, runs[0], runs[0].Answered) {
+			if c.after == nil && len(r) > 1 {
+				tables = append(tables, query{route: r, form: tableChanges, change: c}.asTable())
+			}
+			for _, name := range lists.Keep(c.changedCells(), c.changesAmount) {
+				tables = append(tables, query{route: r, form: tableChanges, name: name, change: c}.asTable())
+			}
+		}
+	}
+	return tables
 }
 
 func (st *Study) changesOn(r route, sample run, to int) (changes []rowChange) {
@@ -87,6 +108,9 @@ func (st *Study) Queries(o Operation, others []string) (queries []Query) {
 			}
 		}
 	}
+	if !isLate {
+		queries = append(queries, st.tablesInPlaceOfQueries(routes, runs)...)
+	}
 	return st.rank(queries, o, runs[0], others)
 }
 
@@ -116,30 +140,22 @@ func (st *Study) candidates(r route, c rowChange, o Operation, t *Timeline) (que
 		add(rowsAppear, anyRow, cellName{}, cell{})
 		addValues(rowsAppear, c.after, cellNames(c.after))
 	case c.after == nil:
-		if add(rowsVanish, anyRow, cellName{}, cell{}); len(r) > 1 {
-			add(rowsAreLacking, anyRow, cellName{}, cell{})
-			addValues(rowsAreLacking, c.before, cellNames(c.before))
-		}
+		add(rowsVanish, anyRow, cellName{}, cell{})
 	default:
 		add(rowsAppear, anyRow, cellName{}, cell{}) // the row may have joined the order, or left it
 		add(rowsVanish, anyRow, cellName{}, cell{})
-		addValues(rowsAppear, c.after, c.changedCells())
+		addValues(rowsAppear, c.after, slices.DeleteFunc(c.changedCells(), c.changesAmount))
 	}
 	for _, name := range c.changedCells() {
 		add(rowsAppear, isSet, name, cell{})
 		add(rowsAppear, isNull, name, cell{})
-		before, after := c.before.cells[name], c.after.cells[name]
-		if isCountable(before) && isCountable(after) && !stateLikePattern.MatchString(name.column) {
-			add(numberRises, anyRow, name, cell{})
-			add(numberFalls, anyRow, name, cell{})
-		}
 	}
 	return queries
 }
 
-func isCountable(c cell) bool {
-	n, err := strconv.Atoi(c.value)
-	return err == nil && typeFamily(c.sqlType) == "integer" && n >= 0 && n <= maxCountedNumber
+// changesAmount reports whether a changed cell has a number that a repeat of the request may change again.
+func (c rowChange) changesAmount(name cellName) bool {
+	return typeFamily(c.before.cells[name].sqlType) == "integer" && numberPattern.MatchString(c.after.cells[name].value) && !stateLikePattern.MatchString(name.column)
 }
 
 var (
@@ -232,9 +248,9 @@ func (st *Study) rank(queries []Query, o Operation, sample run, others []string)
 		queries[i].score = score([]bool{
 			found.SharedWith == "", isMainTransaction(q), !isBookkeeping(q), isOwnRow(q) || !sideTablePattern.MatchString(q.route.table().Name),
 			isOwnRow(q) && q.change.after == nil, // the order is deleted, whatever else the request writes
-			q.isGone() || q.isCounter() || st.count(q, sample.order, sample.Start) == 0,
+			q.isGone() || found.IsTable || st.count(q, sample.order, sample.Start) == 0,
 			q.test != isEqual || isState || q.cell.sqlType == "boolean" || isSent(q.cell.value, o),
-			q.test != isNull && q.form != rowsAreLacking, staysTrue, isOwnRow(q), q.name.member == "", q.test == anyRow, isState, len(q.route) == 1, len(q.route) == 2,
+			q.test != isNull, !found.IsTable, staysTrue, isOwnRow(q), q.name.member == "", q.test == anyRow, isState, len(q.route) == 1, len(q.route) == 2,
 		})
 	}
 	slices.SortStableFunc(queries, func(a, b Query) int { return b.score - a.score })

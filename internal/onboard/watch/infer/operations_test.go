@@ -109,14 +109,18 @@ func TestTheQueryOfAnOperation(t *testing.T) {
 			operations: []scripted{update("pay", `data[jsonb]:'{"payment": {"state": "done"}}'`)}},
 		"a value of the request": {want: "SELECT ref FROM orders WHERE street = '1 Main St'", ofPlace: []string{"UPDATE orders ORDER street[text]:'none'"},
 			operations: []scripted{{name: "move", request: `{"street":"1 Main St"}`, lines: []string{"UPDATE orders ORDER street[text]:'1 Main St'"}}}},
-		"a version that only this operation raises": {want: "SELECT ref FROM orders, generate_series(1, version)", operations: []scripted{update("touch", "version[integer]:2")}},
-		"a version that others raise too":           {want: "shared with cancel", operations: []scripted{update("touch", "version[integer]:2 updated_at[timestamp]:'FRESH'"), cancel}},
-		"a state that passes":                       {operations: []scripted{update("pay", "status[text]:'paying'", "answer", "UPDATE orders ORDER status[text]:'paid'")}},
+		"a version that only this operation raises": {want: "orders", operations: []scripted{update("touch", "version[integer]:2")}},
+		"a version that others raise too":           {want: "orders", operations: []scripted{update("touch", "version[integer]:2 updated_at[timestamp]:'FRESH'"), cancel}},
+		"an amount, and neither its value nor a later row": {want: "orders", ofPlace: []string{"UPDATE orders ORDER tip[integer]:0"},
+			operations: []scripted{{name: "tip", request: `{"add":5}`, lines: []string{"UPDATE orders ORDER tip[integer]:5", "INSERT thanks id[bigint]:FRESH ref[text]:'TOKEN'"}}}},
+		"a row beside an amount": {want: "SELECT ref FROM tips", ofPlace: []string{"UPDATE orders ORDER tip[integer]:0"},
+			operations: []scripted{update("tip", "tip[integer]:5", ",INSERT tips id[bigint]:FRESH ref[text]:'TOKEN'")}},
+		"a state that passes": {operations: []scripted{update("pay", "status[text]:'paying'", "answer", "UPDATE orders ORDER status[text]:'paid'")}},
 		"a state that comes by itself": {ofPlace: []string{"answer", "UPDATE orders ORDER status[text]:'checked'", "UPDATE orders ORDER status[text]:'checked'"},
 			operations: []scripted{{name: "check", after: "reset", lines: []string{"UPDATE orders ORDER status[text]:'checked'"}}, update("reset", "status[text]:'new'")}},
 		"a deletion":                        {want: "gone SELECT ref FROM orders", operations: []scripted{erase, cancel}},
 		"a removed child":                   {want: "gone SELECT orders.ref FROM orders JOIN items ON items.order_id = orders.id", operations: []scripted{removeItem, addItem}},
-		"a child that a deletion takes too": {want: "SELECT ref FROM orders EXCEPT SELECT orders.ref FROM orders JOIN items ON items.order_id = orders.id", operations: []scripted{removeItem, addItem, erase}},
+		"a child that a deletion takes too": {want: "items", operations: []scripted{removeItem, addItem, erase}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			study, _ := play(t, append([]scripted{{name: manifest.OperationPlace, lines: append([]string{placeRow}, c.ofPlace...)}}, c.operations...)...)

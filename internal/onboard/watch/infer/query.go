@@ -3,7 +3,6 @@ package infer
 import (
 	"cmp"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
@@ -16,12 +15,9 @@ const (
 	// rowsAppear returns the order once for each row that meets the test. rowsVanish is the same query under the key gone.
 	rowsAppear queryForm = iota
 	rowsVanish
-	// rowsAreLacking returns the order if it exists and has no such row. Unlike rowsVanish, it does not take the deletion of
-	// the whole order for the removal of one of its rows.
-	rowsAreLacking
-	// numberRises and numberFalls return the order as often as a column says, so they stay right if an operation is repeated.
-	numberRises
-	numberFalls
+	// tableChanges stands for the key changes, which has no SQL. It stays right if a number changes again, and it does not take the
+	// deletion of the whole order for the removal of one of its rows.
+	tableChanges
 )
 
 // cellTest is the condition of a query.
@@ -36,7 +32,7 @@ const (
 	isNull
 )
 
-// query is a candidate for an operation's key committed or gone.
+// query is a candidate for an operation's key committed, gone or changes.
 type query struct {
 	route route
 	form  queryForm
@@ -52,19 +48,11 @@ var (
 	memberNamePattern = lazyregexp.New(`^[A-Za-z_][\w.-]*$`)
 )
 
-// maxCountedNumber limits the rows that a query returns for one order.
-const maxCountedNumber = 10_000
-
-func (q query) isGone() bool    { return q.form == rowsVanish || q.form == numberFalls }
-func (q query) isCounter() bool { return q.form == numberRises || q.form == numberFalls }
+func (q query) isGone() bool { return q.form == rowsVanish }
 
 // weight returns how often the query returns the order for one row.
 func (q query) weight(v *rowVersion) int {
 	c, isNotNull := v.cells[q.name]
-	if q.isCounter() {
-		n, _ := strconv.Atoi(c.value) // NULL counts as 0
-		return max(0, n)
-	}
 	if map[cellTest]bool{anyRow: true, isEqual: c == q.cell, hasPrefix: strings.HasPrefix(c.value, q.cell.value), isSet: isNotNull, isNull: !isNotNull}[q.test] {
 		return 1
 	}
@@ -76,13 +64,7 @@ func (st *Study) count(q query, t *Timeline, moment int) (n int) {
 	for _, row := range st.rowsAt(q.route, t, moment) {
 		n += q.weight(row.at(moment))
 	}
-	if q.form != rowsAreLacking {
-		return n
-	}
-	if n > 0 {
-		return 0
-	}
-	return min(1, len(st.rowsAt(q.route[:1], t, moment)))
+	return n
 }
 
 // showsCommit reports whether a trial would conclude from the query that the operation committed between the moments.
@@ -103,8 +85,6 @@ func (q query) sql(isInDocument bool) string {
 		value = table.Member(value, cmp.Or(q.change.after, q.change.before).cells[cellName{column: q.name.column}].sqlType, q.name.member)
 	}
 	switch {
-	case q.isCounter():
-		text += table.RepeatedRows(value)
 	case q.test == isEqual && q.cell.sqlType == "boolean":
 		text += " WHERE " + value + " IS " + strings.ToUpper(q.cell.value)
 	case q.test == isEqual && typeFamily(q.cell.sqlType) == "integer":
@@ -118,9 +98,6 @@ func (q query) sql(isInDocument bool) string {
 	case q.test == isNull:
 		text += " WHERE " + value + " IS NULL"
 	}
-	if q.form == rowsAreLacking {
-		return query{route: q.route[:1]}.sql(isInDocument) + " EXCEPT " + text
-	}
 	return text
 }
 
@@ -129,9 +106,7 @@ func (q query) describe() string {
 	table := q.route.table().Name
 	column := table + "." + strings.TrimSuffix(q.name.column+"."+strings.ReplaceAll(q.name.member, ",", "."), ".")
 	switch {
-	case q.isCounter():
-		return fmt.Sprintf("The request changed the number in %s. The query returns the order that many times.", column)
-	case q.form != rowsAppear:
+	case q.isGone():
 		return fmt.Sprintf("The request removed a row of the order from %s.", table)
 	case q.change.before == nil:
 		return fmt.Sprintf("The request added a row for the order to %s.", table)
