@@ -152,14 +152,19 @@ func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
 	}
 	o.collectSecrets(*x)
 	begin, writeCount := o.live.Elapsed(), o.seen.of(manifest.RoleApp).writeCount
-	if send(); hasFailed(*x) {
+	send()
+	if x.HasRows = o.seen.of(manifest.RoleApp).writeCount > writeCount; hasFailed(*x) {
 		_ = wait.Sleep(ctx, 3*pollInterval) // a refused connection or the app's exit may be noticed after the answer
 	}
-	x.HasRows = o.seen.of(manifest.RoleApp).writeCount > writeCount
 	if o.awaitRestart(ctx); capture.IsAsset(*x) {
 		return
 	}
 	o.withDatabase(ctx, func() {
+		if (x.Status == 0 || hasFailed(*x)) && o.recorder.in.mayLackSTARTTLS(o.seen) {
+			o.recorder.last.lacksSTARTTLS = true
+			o.end(errStopped)
+			return
+		}
 		if hasFailed(*x) && o.mayLackSomething() {
 			o.recorder.last.hasFailedRequest = true
 			o.end(o.app.NewError(target.StageOrder, "failed at "+describeExchange(*x), ""))
@@ -208,7 +213,7 @@ func (o *offer) withDatabase(ctx context.Context, use func()) {
 
 // hasFailed does not count a read without an answer, because a browser drops those when it leaves a page.
 func hasFailed(x har.Exchange) bool {
-	return x.Status >= http.StatusInternalServerError || x.Status == 0 && x.IsWrite()
+	return x.Status >= http.StatusInternalServerError || x.Status == 0 && x.MayWrite()
 }
 
 // awaitRestart waits while [watcher.watchUnlessStopped] is about to end this start.
@@ -220,7 +225,7 @@ func (o *offer) awaitRestart(ctx context.Context) {
 
 func (o *offer) mayLackSomething() (mayLack bool) {
 	o.traffic.withLock(func() { mayLack = o.traffic.missingTableError != "" || !o.traffic.hasAppLoggedIn })
-	return mayLack && !o.recorder.passesFailures || o.recorder.in.mayLackSTARTTLS(o.seen)
+	return mayLack && !o.recorder.passesFailures
 }
 
 // rowsSince lists what the app has committed since that time, as in "insert orders, insert outbox".

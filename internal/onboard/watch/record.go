@@ -63,7 +63,7 @@ type Recorder struct {
 
 // offerEnd says what has ended one start during a recording.
 type offerEnd struct {
-	lacksTables, hasFailedRequest bool
+	lacksTables, lacksSTARTTLS, hasFailedRequest bool
 	// unusable says why the requests of a recording that has ended are of no use.
 	unusable error
 	seen     *activity
@@ -141,6 +141,7 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings,
 	in.assignRoles(r.last.seen)
 	in.chooseFirstDestination(found.Attempts, r.last.seen)
 	in.applyEnv()
+	in.listNotStarted()
 	return nil, r.last.unusable
 }
 
@@ -165,10 +166,14 @@ func (r *Recorder) starterOn(s *session.Session) starter {
 			return r.in.shouldRestart(attempts, uses) || len(r.in.missingReceivers(attempts)) > 0
 		}
 		found, err := buildAndObserve(ctx, s, o)
-		if r.last.lacksTables {
-			found.LacksTables = true
+		if err != nil {
+			return nil, err
 		}
-		return found, err
+		found.LacksTables = found.LacksTables || r.last.lacksTables
+		if len(r.in.missingReceivers(found.Attempts)) > 0 { // the service is not to blame for a refused call
+			found.Failure, found.WasStopped = nil, true
+		}
+		return found, nil
 	}
 }
 
@@ -176,7 +181,7 @@ func (r *Recorder) starterOn(s *session.Session) starter {
 func (r *Recorder) revise(ctx context.Context, f *Findings) (why string, err error) {
 	in := r.in
 	var reasons []string
-	if !f.WasStopped && in.mayLackSTARTTLS(r.last.seen) {
+	if r.last.lacksSTARTTLS || !f.WasStopped && in.mayLackSTARTTLS(r.last.seen) {
 		reasons = append(reasons, in.OfferTLS("The service connected to a mail server that offered no TLS, and sent no mail."))
 	}
 	reasons = slices.Concat(reasons, in.fitFurtherTopics(f), in.supplyReceivers(f.Attempts))

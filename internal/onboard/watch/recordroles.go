@@ -96,9 +96,9 @@ func (in *Init) staysConsumer(c manifest.ConsumerProgram, seen *activity) bool {
 func (in *Init) reviseProposedRelay(did programActivity, hasOtherSender bool) {
 	m, p := &in.Draft.Manifest, in.proposedRelay
 	i := slices.IndexFunc(in.Folder.Deployed, func(d hints.Deployed) bool { return d.Is(p) })
-	switch {
-	case i < 0, m.Relay.Every > 0, len(in.givenEnvByKey[manifest.RoleRelay]) > 0:
-	case did.hasDeliveries && !did.hasPublished && m.Consumer == nil:
+	switch onlyReceives := did.hasDeliveries && !did.hasPublished; {
+	case i < 0, len(in.givenEnvByKey[manifest.RoleRelay]) > 0:
+	case onlyReceives && m.Relay.Every == 0 && m.Consumer == nil:
 		in.useProposal(Relay, hints.Proposal{})
 		in.addProcessAsConsumer(in.Folder.Deployed[i])
 	case did.sentCount == 0 && hasOtherSender:

@@ -1,0 +1,115 @@
+package watch
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+func draftToRecord(t *testing.T, workers string, given map[Part]string) *Init {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range map[string]string{"Procfile": "web: python3 s.py\n" + workers, "s.py": ""} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	in, err := NewInit(t.Context(), dir, "shop")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for part, text := range given {
+		if err := in.Set(part, text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	in.Propose()
+	in.Prepare(true)
+	in.addAllProcesses()
+	validManifest(t, in)
+	return in
+}
+
+func validManifest(t *testing.T, in *Init) manifest.Manifest {
+	t.Helper()
+	if _, err := in.Target(); err != nil {
+		t.Fatal(err)
+	}
+	return in.Draft.Manifest
+}
+
+func TestARecordedProcessGetsTheRoleOfWhatItDid(t *testing.T) {
+	type did = map[string]programActivity
+	const two = "a: python3 s.py a\nb: python3 s.py b"
+	sends, takes := programActivity{sentCount: 1}, programActivity{hasDeliveries: true, sentCount: 2}
+	for _, row := range []struct {
+		workers string
+		given   map[Part]string
+		did     did
+		want    string
+	}{
+		{two, nil, did{"consumers.a": takes, "consumers.b": sends}, "[python3 s.py b] [a] 0"},
+		{two, nil, did{"consumers.a": sends, "consumers.b": sends}, "[python3 s.py a] [] 1"},
+		{two, nil, did{"consumers.a": {hasSubscribed: true}}, "[] [a] 1"},
+		{two, map[Part]string{Broker: "smtp"}, nil, "[python3 s.py a] [] 1"},
+		{two, map[Part]string{Relay: "python3 s.py a"}, did{"relay": takes, "consumers.b": sends}, "[python3 s.py a] [] 1"},
+		{two, map[Part]string{Consumer: "python3 s.py a"}, did{"consumers.given": takes}, "[] [given] 1"},
+		{"relay: python3 s.py a", nil, did{"relay": takes}, "[] [relay] 0"},
+		{"relay: python3 s.py a", nil, nil, "[python3 s.py a] [] 0"},
+		{"", map[Part]string{Consumer: "A=1 python3 s.py c"}, nil, "[python3 s.py c] [] 0"},
+		{"", map[Part]string{Consumer: "A=1 python3 s.py c", Relay: "app"}, nil, "[] [] 1"},
+	} {
+		in := draftToRecord(t, row.workers, row.given)
+		in.assignRoles(&activity{byProgram: row.did})
+		m := validManifest(t, in)
+		if got := fmt.Sprint(m.Relay.Start, slices.Sorted(maps.Keys(m.Consumers)), len(m.Relay.Beside)+len(m.App.Beside)); got != row.want {
+			t.Errorf("%+v: got %s", row, got)
+		}
+	}
+}
+
+func TestTheMostUsedReceiverReplacesAnUnusedBroker(t *testing.T) {
+	attempts := []isolate.Attempt{
+		{Host: "mail.test", Port: 465, Protocol: isolate.ProtocolTLS},
+		{Host: "hooks.test", Port: 443, Protocol: isolate.ProtocolTLS},
+		{Host: "traces.test", Port: 4318, Protocol: isolate.ProtocolHTTP},
+		{Host: "bus.test", Port: 4222, Protocol: "nats", LedTo: isolate.LedToBroker},
+	}
+	mail, hooks := faults.DestinationNamed("smtp"), faults.DestinationNamed("http")
+	for want, sent := range map[string]map[faults.Server]int{
+		"smtp[http nats]": {mail: 2, hooks: 1},
+		"http[nats smtp]": {mail: 1, hooks: 2},
+		"nats[http smtp]": {mail: 2, faults.Broker: 1},
+	} {
+		in := draftToRecord(t, "", nil)
+		if in.supplyReceivers(attempts); len(in.missingReceivers(attempts)) > 0 {
+			t.Error("one restart has not supplied all receivers")
+		}
+		in.takeServers(&Findings{Attempts: attempts})
+		in.chooseFirstDestination(attempts, &activity{sentByServer: sent})
+		m := validManifest(t, in)
+		if got := fmt.Sprint(m.Broker.Kind, manifest.DestinationNames(m)); got != want || !m.TLS {
+			t.Errorf("got %s and tls: %v, want %s", got, m.TLS, want)
+		}
+	}
+}
+
+func TestAGETCountsAsAWriteIfItHasRows(t *testing.T) {
+	for _, hasRows := range []bool{true, false} {
+		x := har.Exchange{Method: "GET", HasRows: hasRows}
+		if hasFailed(x) != hasRows {
+			t.Errorf("%+v without an answer is misjudged", x)
+		}
+		if x.Status = 200; (whyUnusable([]har.Exchange{x}) == nil) != hasRows {
+			t.Errorf("a recording of %+v is misjudged", x)
+		}
+	}
+}
