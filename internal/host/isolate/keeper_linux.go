@@ -194,7 +194,10 @@ func (k *keeper) replaceWithTransparentSocket(network, addr string, c syscall.Ra
 	if err := k.replaceSocket(network, addr, c); err != nil {
 		return err
 	}
-	return control(c, func(fd int) error { return unix.SetsockoptInt(fd, unix.SOL_IP, unix.IP_TRANSPARENT, 1) })
+	return control(c, func(fd int) error {
+		// An accepted connection inherits SO_REUSEADDR. Without it, a program that has dialed its own port could not listen there.
+		return cmp.Or(unix.SetsockoptInt(fd, unix.SOL_IP, unix.IP_TRANSPARENT, 1), unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1))
+	})
 }
 
 func control(c syscall.RawConn, use func(fd int) error) (err error) {

@@ -78,10 +78,11 @@ func (w *watcher) offerToOwner(ctx context.Context, r *Recorder) error {
 // noteProcesses keeps what the proxies do not show.
 func (o *offer) noteProcesses() {
 	o.noteSubscriptions()
-	for _, c := range o.consumers() {
-		process := o.instanceOf(c.Key)
+	for _, process := range o.live.Instances.All() {
 		ports, hasFinished := process.ListeningPorts(), strings.HasPrefix(process.Status().LastExitDescription, proc.State{Exited: true}.String())
-		o.seen.change(c.Key, func(p *programActivity) { p.listeningPorts, p.hasFinished = ports, hasFinished })
+		o.seen.change(process.ID.Role, func(p *programActivity) {
+			p.listeningPorts, p.hasFinished = append(p.listeningPorts, ports...), hasFinished
+		})
 	}
 }
 
@@ -91,6 +92,8 @@ func (o *offer) open(ctx context.Context) error {
 	if err := o.startRoles(ctx, o.startWorkers); err != nil {
 		return err
 	}
+	o.noteProcesses()
+	o.seen.arePortsKnown.Store(true)
 	o.live.BeginSchedule()
 	tables, err := o.readTables(ctx)
 	if err != nil {
@@ -135,6 +138,9 @@ func (o *offer) explainUnusable() error {
 		return nil
 	}
 	exchanges := r.proxy.Exchanges()
+	if len(exchanges) == 0 {
+		return RecordError{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port", r.proxy.Port)}
+	}
 	if i := slices.IndexFunc(exchanges, hasFailed); i >= 0 {
 		return RecordError{fmt.Errorf("%w\n  The service answered %s. Its log ends with:\n%s", unusable, describeExchange(exchanges[i]), o.app.LogTail())}
 	}
@@ -240,6 +246,10 @@ func (o *offer) rowsSince(ctx context.Context, begin time.Duration) string {
 		if c.At >= begin && c.Program == string(faults.App) && !slices.Contains(rows, row) {
 			rows = append(rows, row)
 		}
+	}
+	const maxListed = 6
+	if len(rows) > maxListed+1 {
+		rows = append(rows[:maxListed], fmt.Sprintf("and %d more", len(rows)-maxListed))
 	}
 	return strings.Join(rows, ", ")
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -84,6 +85,15 @@ func (w *watcher) startApp(ctx context.Context) error {
 		case looks >= looksAtOtherPort && (w.IsPortGuessed || isReady):
 			return app.NewError(target.StageReady, "does not listen on port "+app.Addresses.Port, "")
 		}
+	}
+}
+
+// takePortOfCommand saves the start that would show the port.
+func (in *Init) takePortOfCommand() {
+	m := &in.Draft.Manifest
+	if port := hints.ListeningPort(m.App.Start); port != 0 && m.Isolate && in.isGiven[Start.Key()] {
+		m.App.Port = port
+		in.Draft.Note("app.port", "Your command has this port.")
 	}
 }
 

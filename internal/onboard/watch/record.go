@@ -54,6 +54,7 @@ type Recorder struct {
 	// hasEnded means that no client sends any more. A later start only gets the recorded requests.
 	hasEnded           atomic.Bool
 	hasRepeatedCommand bool
+	untriedRelays      []hints.Proposal
 
 	// These fields hold the result of [Recorder.Record].
 	exchanges   []har.Exchange
@@ -85,6 +86,9 @@ func (r *Recorder) listen(appPort int) (err error) {
 	if r.proxy, err = capture.Listen(port); err != nil {
 		return RecordError{fmt.Errorf("%w, or choose another port with --record-port", err)}
 	}
+	if r.Port == 0 && appPort != 0 && appPort != port { // the owner may run the service without its compose file
+		r.proxy.ListenIfFree(appPort)
+	}
 	return nil
 }
 
@@ -95,7 +99,7 @@ func (r *Recorder) Close() {
 	}
 	if r.proxy != nil {
 		r.proxy.Close()
-		r.exchanges, r.offeredPort = r.proxy.Exchanges(), r.proxy.Port
+		r.exchanges, r.offeredPort = r.proxy.Exchanges(), r.proxy.UsedPort()
 	}
 	r.command, r.proxy = nil, nil
 }
@@ -115,12 +119,13 @@ func (r *Recorder) LastStart() *Findings { return r.found }
 // Record takes the owner's requests, and frees the port. The draft then describes the processes and the servers with which those
 // requests work, and has no order. The findings are nil unless the service has failed.
 func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings, err error) {
-	in, untriedRelays := r.in, r.in.untriedRelays
-	r.guard, in.untriedRelays = s.Guard, nil // no other process takes the place of one that fails
+	in := r.in
+	r.guard, r.untriedRelays, in.untriedRelays = s.Guard, in.untriedRelays, nil // no other process takes the place of one that fails
 	in.presumeSchema()
+	in.takePortOfCommand()
 	in.addAllProcesses()
 	r.found, err = r.record(ctx, r.starterOn(s))
-	in.presumed, in.untriedRelays = presumed{}, untriedRelays
+	in.presumed, in.untriedRelays = presumed{}, r.untriedRelays
 	if failure := r.commandFailure(); failure != "" {
 		r.tell("record", "%s. Only the requests that have worked count.", failure)
 	}
@@ -138,6 +143,7 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings,
 		return nil, RecordError{errors.New("the service still lacks a server or a topic after many starts; name them with --broker-kind, --topic or --service")}
 	}
 	in.takeConsumers(found)
+	in.dropUndialedReceivers(found.Attempts)
 	in.assignRoles(r.last.seen)
 	in.chooseFirstDestination(found.Attempts, r.last.seen)
 	in.applyEnv()
@@ -163,18 +169,27 @@ func (r *Recorder) starterOn(s *session.Session) starter {
 	return func(ctx context.Context, o Options) (*Findings, error) {
 		o.recorder, r.last = r, offerEnd{seen: newActivity()}
 		o.ShouldStop = func(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
-			return r.in.shouldRestart(attempts, uses) || len(r.in.missingReceivers(attempts)) > 0
+			return r.in.shouldRestart(attempts, uses) || r.lacksReceiver(attempts)
 		}
 		found, err := buildAndObserve(ctx, s, o)
 		if err != nil {
 			return nil, err
 		}
+		for i, a := range found.Attempts { // those of the failure have no role
+			found.Attempts[i].Role = cmp.Or(a.Role, found.FailedProgram)
+		}
+		found.Attempts = r.last.seen.withoutCallsToSelf(found.Attempts)
 		found.LacksTables = found.LacksTables || r.last.lacksTables
-		if len(r.in.missingReceivers(found.Attempts)) > 0 { // the service is not to blame for a refused call
+		if found.otherPort == 0 && len(r.in.missingReceivers(found.Attempts)) > 0 { // the service is not to blame for a refused call
 			found.Failure, found.WasStopped = nil, true
 		}
 		return found, nil
 	}
+}
+
+// lacksReceiver is false while the processes start, because one may dial a port on which it is about to listen.
+func (r *Recorder) lacksReceiver(attempts []isolate.Attempt) bool {
+	return r.last.seen.arePortsKnown.Load() && len(r.in.missingReceivers(r.last.seen.withoutCallsToSelf(attempts))) > 0
 }
 
 // revise is the [reviser] of a recording. It supplies all that it can at once, because the clients wait for each start.
@@ -186,11 +201,13 @@ func (r *Recorder) revise(ctx context.Context, f *Findings) (why string, err err
 	}
 	reasons = slices.Concat(reasons, in.fitFurtherTopics(f), in.supplyReceivers(f.Attempts))
 	switch {
-	case in.shouldRestart(f.Attempts, f.Destinations):
+	case in.shouldRestart(f.Attempts, f.Destinations), f.otherPort != 0:
 		why, err = in.revise(ctx, f)
 	case len(reasons) > 0:
 	case f.Failure == nil && !f.WasStopped:
-		why = in.useQueueAsBroker(f)
+		if why = in.useQueueAsBroker(f); why == "" && r.last.unusable == nil {
+			why = in.addRelayToSilentService(r.untriedRelays, r.last.seen)
+		}
 	default:
 		if why = in.moveFinishedProcess(f.FailedProgram, r.last.seen); why == "" {
 			why, err = in.revise(ctx, f)

@@ -6,18 +6,23 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 func draftToRecord(t *testing.T, workers string, given map[Part]string) *Init {
 	t.Helper()
 	dir := t.TempDir()
-	for name, text := range map[string]string{"Procfile": "web: python3 s.py\n" + workers, "s.py": ""} {
+	if err := os.Mkdir(filepath.Join(dir, "blog"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for name, text := range map[string]string{"blog/requirements.txt": "", "blog/b.py": "", "Procfile": "web: python3 s.py\n" + workers, "s.py": ""} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -63,6 +68,8 @@ func TestARecordedProcessGetsTheRoleOfWhatItDid(t *testing.T) {
 		{two, map[Part]string{Relay: "python3 s.py a"}, did{"relay": takes, "consumers.b": sends}, "[python3 s.py a] [] 1"},
 		{two, map[Part]string{Consumer: "python3 s.py a"}, did{"consumers.given": takes}, "[] [given] 1"},
 		{"relay: python3 s.py a", nil, did{"relay": takes}, "[] [relay] 0"},
+		{"blog: cd blog && python3 b.py", nil, nil, "[] [] 0"},
+		{"worker: cd blog && python3 b.py", nil, nil, "[] [] 1"},
 		{"relay: python3 s.py a", nil, nil, "[python3 s.py a] [] 0"},
 		{"", map[Part]string{Consumer: "A=1 python3 s.py c"}, nil, "[python3 s.py c] [] 0"},
 		{"", map[Part]string{Consumer: "A=1 python3 s.py c", Relay: "app"}, nil, "[] [] 1"},
@@ -110,6 +117,38 @@ func TestAGETCountsAsAWriteIfItHasRows(t *testing.T) {
 		}
 		if x.Status = 200; (whyUnusable([]har.Exchange{x}) == nil) != hasRows {
 			t.Errorf("a recording of %+v is misjudged", x)
+		}
+	}
+}
+
+func TestOnlyAReceiverThatIsNeededStays(t *testing.T) {
+	call := func(role string, port int) isolate.Attempt {
+		return isolate.Attempt{Role: role, Host: "localhost", Port: port, Protocol: isolate.ProtocolHTTP}
+	}
+	in, seen := draftToRecord(t, "", nil), &activity{byProgram: map[string]programActivity{"app": {listeningPorts: []int{9000}}}}
+	own, needed, fallback := call("app", 9000), call("app", 9001), call("app", 9002)
+	in.supplyReceivers(seen.withoutCallsToSelf([]isolate.Attempt{own, needed, fallback}))
+	in.dropUndialedReceivers([]isolate.Attempt{own, needed})
+	if got := in.Draft.Manifest.Destinations; len(got) != 1 || !strings.HasSuffix(got["http"].Address, ":9001") {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAGivenCommandSuppliesItsPort(t *testing.T) {
+	for command, want := range map[string]int{"gunicorn shop -b 127.0.0.1:8010 -t 90": 8010, "python3 shop.py --db-port 5432": 0} {
+		in := draftToRecord(t, "", map[Part]string{Start: command})
+		if in.takePortOfCommand(); in.Draft.Manifest.App.Port != want {
+			t.Errorf("%s: got %d", command, in.Draft.Manifest.App.Port)
+		}
+	}
+}
+
+func TestOnlyASilentServiceGetsAnUndeployedRelay(t *testing.T) {
+	for sentCount := range 2 {
+		in := draftToRecord(t, "", nil)
+		in.addRelayToSilentService([]hints.Proposal{{Text: "./send", Command: []string{"./send"}}}, &activity{sentCount: sentCount})
+		if relay := in.Draft.Manifest.Relay; relay.InApp != (sentCount > 0) {
+			t.Errorf("after %d messages, the relay is %v", sentCount, relay.Start)
 		}
 	}
 }

@@ -3,9 +3,12 @@ package watch
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/wire"
@@ -14,6 +17,9 @@ import (
 // activity counts what the processes do in one start of a recording. Unlike [traffic] it counts without a limit.
 // It is safe for concurrent use.
 type activity struct {
+	// arePortsKnown is true once the processes have started.
+	arePortsKnown atomic.Bool
+
 	mu        sync.Mutex
 	byProgram map[string]programActivity
 	// sentByServer has an entry for each destination that was dialed.
@@ -112,6 +118,13 @@ func (a *activity) of(program string) programActivity {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.byProgram[program]
+}
+
+// withoutCallsToSelf leaves out the connections that a process has opened to its own port before it listened there.
+func (a *activity) withoutCallsToSelf(attempts []isolate.Attempt) []isolate.Attempt {
+	return slices.DeleteFunc(slices.Clone(attempts), func(call isolate.Attempt) bool {
+		return call.Host == "localhost" && slices.Contains(a.of(call.Role).listeningPorts, call.Port)
+	})
 }
 
 func (a *activity) sentTo(server faults.Server) (count int, isDialed bool) {

@@ -115,6 +115,20 @@ func (in *Init) useQueueAsBroker(f *Findings) (why string) {
 	return "The service has a queue at " + a.Addr() + "."
 }
 
+// dropUndialedReceivers removes those that a client has only tried because its first choice was refused.
+func (in *Init) dropUndialedReceivers(attempts []isolate.Attempt) {
+	m := &in.Draft.Manifest
+	isDialed := func(name string) bool {
+		return slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.Addr() == m.Destinations[name].Address })
+	}
+	for name, d := range m.Destinations {
+		if d.Address != "" && !isDialed(name) {
+			delete(m.Destinations, name)
+			delete(in.Draft.Notes, draft.Key(faults.DestinationNamed(name)))
+		}
+	}
+}
+
 // chooseFirstDestination puts a receiver in the place of a broker that has carried nothing.
 func (in *Init) chooseFirstDestination(attempts []isolate.Attempt, seen *activity) {
 	m, name := &in.Draft.Manifest, in.mostUsedReceiver(seen)

@@ -18,7 +18,10 @@ import (
 // addAllProcesses puts the other processes of the compose file and the Procfile into the draft.
 func (in *Init) addAllProcesses() {
 	m := &in.Draft.Manifest
-	others := in.startableProcesses(in.mayBeGiven)
+	others := in.startableProcesses(func(d hints.Deployed) bool {
+		in.whyLeftOutByName[d.Name] = in.whyNotRecorded(d)
+		return in.whyLeftOutByName[d.Name] != ""
+	})
 	if in.destination().IsFinal { // nobody can subscribe
 		in.addWithoutBroker(others)
 		return
@@ -51,6 +54,34 @@ func (in *Init) addWithoutBroker(others []hints.Deployed) {
 	for i, d := range others {
 		in.placeProcess(d.Proposal, i == relay)
 	}
+}
+
+// whyNotRecorded returns "" for a process that belongs to the service. A repository may hold many services, of which the owner has
+// installed one. Their workers may take its events, so they run unless the user has named the workers.
+func (in *Init) whyNotRecorded(d hints.Deployed) string {
+	isWorker := slices.ContainsFunc(slices.Concat(in.Folder.Relays, in.Folder.Consumers), d.Is)
+	hasGivenWorkers := in.isGiven[Relay.Key()] || in.isGiven[Consumer.Key()]
+	switch {
+	case in.mayBeGiven(d):
+		return "--relay or --consumer may start it in other words"
+	case in.Folder.IsInProjectOf(d, in.app()), isWorker && !hasGivenWorkers:
+		return ""
+	}
+	return "it belongs to another project of the repository; --consumer adds it"
+}
+
+// addRelayToSilentService starts the likeliest relay that nothing deploys, if the requests have led to no message at all.
+func (in *Init) addRelayToSilentService(relays []hints.Proposal, seen *activity) (why string) {
+	running := slices.Clone(in.sweepers)
+	for _, c := range manifest.StartedConsumers(in.Draft.Manifest) {
+		p, _ := in.processOf(c.Key)
+		running = append(running, p)
+	}
+	i := slices.IndexFunc(relays, func(p hints.Proposal) bool { return !slices.ContainsFunc(running, hints.Deployed{Proposal: p}.Is) })
+	if i < 0 || seen.sentInAll() > 0 || !in.lacksRelayProcess() {
+		return ""
+	}
+	return in.useAsRelay(relays[i])
 }
 
 // mayBeGiven reports whether a flag may start this worker in other words. A second copy would take away its work.

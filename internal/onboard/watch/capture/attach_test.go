@@ -43,3 +43,15 @@ func TestAPlayHasTheNewIDsAndTheSameHeaders(t *testing.T) {
 		t.Errorf("got %v and %s", err, second.answers)
 	}
 }
+
+func TestTheUsedPortIsThatOfTheRequests(t *testing.T) {
+	p, other := listen(t), listen(t)
+	attach(t, p, func(http.ResponseWriter, *http.Request) {})
+	other.Close()
+	p.ListenIfFree(other.Port)
+	for _, at := range []*Proxy{other, p} {
+		if ask(t, at, "POST", "/", "", nil); p.UsedPort() != at.Port {
+			t.Errorf("got %d, want %d", p.UsedPort(), at.Port)
+		}
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/wait"
@@ -36,9 +37,10 @@ type Service interface {
 
 // Proxy passes requests on to a service, and records them.
 type Proxy struct {
-	Port    int
-	server  *http.Server
-	serving sync.WaitGroup
+	Port     int
+	server   *http.Server
+	serving  sync.WaitGroup
+	usedPort atomic.Int64
 
 	mu           sync.Mutex
 	current      *start
@@ -59,6 +61,9 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	sent, err := readRequest(r)
 	if err != nil {
 		return nil, err
+	}
+	if local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); ok {
+		p.usedPort.Store(int64(local.Port))
 	}
 	sent.Pause = p.timeSinceAnswer()
 	for {

@@ -1,6 +1,7 @@
 package capture
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -28,11 +29,25 @@ func Listen(port int) (*Proxy, error) {
 			http.Error(w, "outboxtest has no answer from the service: "+err.Error(), http.StatusBadGateway)
 		},
 	}}
+	p.serve(listeners)
+	return p, nil
+}
+
+func (p *Proxy) serve(listeners []net.Listener) {
 	for _, l := range listeners {
 		p.serving.Go(func() { _ = p.server.Serve(l) }) // it ends at Close
 	}
-	return p, nil
 }
+
+// ListenIfFree offers the service on a further port, unless that is taken.
+func (p *Proxy) ListenIfFree(port int) {
+	if listeners, err := listenOnLoopback(port); err == nil {
+		p.serve(listeners)
+	}
+}
+
+// UsedPort returns the port at which the last request has arrived, or else [Proxy.Port].
+func (p *Proxy) UsedPort() int { return cmp.Or(int(p.usedPort.Load()), p.Port) }
 
 // listenOnLoopback takes both addresses of localhost. If another program had one of them, some clients would reach that program.
 func listenOnLoopback(port int) ([]net.Listener, error) {

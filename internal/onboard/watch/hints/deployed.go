@@ -45,6 +45,14 @@ func (l *launch) noteIfUnfollowed() {
 	}
 }
 
+// IsInProjectOf reports whether a process has the same dependencies as the app. The likeliest start stands for an app that no file has.
+func (f Folder) IsInProjectOf(d Deployed, app Proposal) bool {
+	if app.Text == "" && len(f.Starts) > 0 {
+		app = f.Starts[0]
+	}
+	return app.Text == "" || d.home == app.home
+}
+
 // Is reports whether p is this process, its replica, or its variant in another file.
 func (d Deployed) Is(p Proposal) bool {
 	if p.Text == "" {

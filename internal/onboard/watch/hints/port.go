@@ -20,7 +20,16 @@ func UsualPort(command []string) int {
 
 // LocalPort returns the port of the first address of this machine among the words of a client's command, or 0.
 func LocalPort(command []string) int {
-	match := patterns{}.compiled(`(?:^|[ ='"])(?:http://)?(?:localhost|127\.0\.0\.1):(\d+)`).FindStringSubmatch(strings.Join(command, " "))
+	return portIn(command, `(?:^|[ ='"])(?:http://)?(?:localhost|127\.0\.0\.1):(\d+)`)
+}
+
+// ListeningPort returns the port that a server's command names, or 0.
+func ListeningPort(command []string) int {
+	return portIn(command, ` (?:--port[ =]|(?:-b|--bind)[ =]\S*:|runserver (?:\S*:)?)(\d+)(?: |$)`)
+}
+
+func portIn(command []string, pattern string) int {
+	match := patterns{}.compiled(pattern).FindStringSubmatch(strings.Join(command, " "))
 	if match == nil {
 		return 0
 	}
