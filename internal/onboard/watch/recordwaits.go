@@ -59,7 +59,7 @@ func (o *offer) awaitLateWork(ctx context.Context) error {
 	begin, end, count := time.Now(), o.live.Elapsed()+outlook.SlowestPollTime, o.seen.sentInAll()
 	err := o.await(ctx, eventPatience, func() (bool, error) {
 		o.showEvents()
-		if hasWaitedEnough := o.seen.sentInAll() > 0 && time.Since(begin) > usualPollTime; hasWaitedEnough || o.live.Elapsed() >= end {
+		if hasWaitedEnough := time.Since(begin) > usualPollTime && !o.mayHaveSlowSender(); hasWaitedEnough || o.live.Elapsed() >= end {
 			return true, nil
 		}
 		return false, o.live.SkipWhileIdle(ctx, min(end, o.live.Elapsed()+time.Minute))
@@ -68,6 +68,14 @@ func (o *offer) awaitLateWork(ctx context.Context) error {
 		return err
 	}
 	return o.awaitSilence(ctx)
+}
+
+// mayHaveSlowSender reports whether the service, or one of its processes that takes no deliveries, has sent nothing yet.
+func (o *offer) mayHaveSlowSender() bool {
+	return o.seen.sentInAll() == 0 || slices.ContainsFunc(rolesBesideApp(o.Target.Manifest), func(key string) bool {
+		p := o.seen.of(key)
+		return p.sentCount == 0 && !p.hasSubscribed
+	})
 }
 
 // awaitSilence waits until no message is sent. One in a while is a heartbeat.
