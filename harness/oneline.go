@@ -24,7 +24,7 @@ func OneLine(target targets.Target, line, run string, o Options) (scenario.Scena
 		return scenario.Scenario{}, sweep.InputErrorf("%v", err)
 	}
 	var names []string
-	for _, known := range plan.Runs(sweep.TargetShape(target.WithDefaults(), o.Orders)) {
+	for _, known := range plan.RunsWith(sweep.TargetShape(target.WithDefaults(), o.Orders), run) {
 		if known.Name == cmp.Or(run, plan.RunStepwise) {
 			known.Scenario.Faults = list
 			return known.Scenario, nil

@@ -8,11 +8,13 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
+	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/sweep/incident"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -65,11 +67,10 @@ func (s *Session) Run(ctx context.Context, target targets.Target, o Options) (Re
 	if err != nil {
 		return Result{}, err
 	}
-	r, err := s.newRun(ctx, target, o.withSeed(), scenario.Scenario{})
+	r, err := s.newRun(ctx, target, o.withSeed(), scenario.Scenario{}, incidents...)
 	if err != nil {
 		return Result{}, err
 	}
-	r.Options.Incidents = incidents
 	result, err := r.ExecuteWithPlaces(ctx)
 	return secret.Masked(r.Options.Secrets, result), r.Options.Secrets.MaskError(err)
 }
@@ -94,7 +95,7 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 
 // newRun checks the options, the target and the scenario. It then builds the target and creates the jobs that will
 // execute the trials.
-func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, sc scenario.Scenario) (*sweep.Run, error) {
+func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, sc scenario.Scenario, incidents ...incident.Incident) (*sweep.Run, error) {
 	o, err := o.withDefaults()
 	if err != nil {
 		return nil, err
@@ -122,7 +123,12 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 	if target, options.LearnedKeys, err = watch.Complete(ctx, s.servers(), target); err != nil {
 		return nil, options.Secrets.MaskError(err)
 	}
-	return s.servers().NewRun(ctx, target, options, time.Now())
+	options.Incidents = incidents
+	r, err := s.servers().NewRun(ctx, target, options, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	return r, options.Secrets.MaskError(routes.AddTo(ctx, s.servers(), r, sc))
 }
 
 // Examine checks a target step by step: it builds the target, creates the schema, and observes one fault-free

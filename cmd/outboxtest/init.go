@@ -48,6 +48,7 @@ type initCommand struct {
 	// awaitsAcceptance means that only --yes is missing, so that the flags for the missing keys would be wrong advice.
 	awaitsAcceptance bool
 	service          *watch.Init
+	onProgress       func(harness.Progress)
 	attempts         *attemptPrinter
 	terminal         *dialogue.Terminal // nil if nobody can answer questions
 }
@@ -123,7 +124,7 @@ func (c *initCommand) run(cmd *cobra.Command, _ []string) (verdict properties.Ve
 	if err != nil {
 		return "", err
 	}
-	c.givenWords = wordsOf(cmd)
+	c.givenWords, c.onProgress = wordsOf(cmd), o.Progress
 	name := cmp.Or(c.targetName, strings.Trim(notInNamePattern.ReplaceAllString(folderName(folder), "-"), "-._"), "service")
 	if c.service, err = watch.NewInit(ctx, folder, name); err != nil {
 		return "", exit.BadInput("%v", err)
@@ -218,7 +219,7 @@ func (c *initCommand) askForMissing(ctx context.Context, parts ...watch.Part) er
 
 // watchAndTest watches the service and writes the manifest, however far it got. It then runs the quick plan.
 func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o harness.Options, path string) (properties.Verdict, error) {
-	found, err := c.watchService(ctx, session.Of(session.Handle(*s)))
+	found, err := c.watchService(ctx, session.Of(session.Handle(*s)), path)
 	if err != nil && c.records && !c.recorder.HasRequests() { // there is nothing to keep
 		return "", addFlagNamesToManifestErrors(err)
 	}
@@ -262,7 +263,7 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 	return verdict, err
 }
 
-func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*watch.Findings, error) {
+func (c *initCommand) watchService(ctx context.Context, s *session.Session, path string) (*watch.Findings, error) {
 	var obstacle error
 	if session.IsURL(s.Options.Stack.DatabaseSource) {
 		obstacle = errors.New("a service cannot be isolated on a database that is given by URL")
@@ -276,7 +277,7 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 	if err := c.confirmRisks(ctx, c.service.RisksWithoutIsolation()); err != nil {
 		return nil, err
 	}
-	found, err := c.recordAndWatch(ctx, s)
+	found, err := c.recordAndWatch(ctx, s, path)
 	if c.printStarts(found); err != nil {
 		return nil, err
 	}
@@ -309,7 +310,7 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 	if found.Committed.Why == "" { // no order got in, so an answer about events would be of no use
 		return found, nil
 	}
-	return found, c.askForMissing(ctx, watch.Committed, watch.EventOrder, watch.EventID)
+	return found, c.completeOrders(ctx, s, found)
 }
 
 // writeManifest writes the manifest so far. It returns a bad-input error if that manifest cannot be run yet.

@@ -66,14 +66,19 @@ func (c *initCommand) openRecorder() (err error) {
 }
 
 // recordAndWatch only watches if there is no --record.
-func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session) (*watch.Findings, error) {
+func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session, path string) (*watch.Findings, error) {
 	if !c.records {
 		return c.service.Watch(ctx, s)
 	}
 	found, err := c.recorder.Record(ctx, s)
-	if found == nil && err == nil {
-		found, err = c.recorder.DeriveOrder(ctx, s)
+	if found != nil || err != nil {
+		return found, explainRecordError(err)
 	}
+	if hasRoutes, err := c.findRoutesOfRecording(ctx, s, path); hasRoutes || err != nil {
+		return c.recorder.LastStart(), err
+	}
+	// A job queue without messages, or a login that lives in memory, can still be tested with orders.
+	found, err = c.recorder.DeriveOrder(ctx, s)
 	return found, explainRecordError(err)
 }
 

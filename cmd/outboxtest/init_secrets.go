@@ -43,7 +43,8 @@ func (c *initCommand) saveDraft(path string) error {
 func secretsOfOtherManifests(path string, stored secret.Store) secret.Store {
 	inUse, dir := secret.Store{}, os.DirFS(filepath.Dir(path))
 	names, _ := fs.Glob(dir, "*.y*ml") // the pattern is valid
-	for _, name := range names {
+	recordings, _ := fs.Glob(dir, "*"+recordingSuffix)
+	for _, name := range append(names, recordings...) {
 		if name == filepath.Base(path) || len(stored) == 0 {
 			continue
 		}

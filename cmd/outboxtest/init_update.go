@@ -39,7 +39,7 @@ func (c *initCommand) update(cmd *cobra.Command, path string) error {
 		if err := s.Build(ctx, target, nil); err != nil {
 			return err
 		}
-		updates, err := watch.FindUpdates(ctx, s, target)
+		updates, err := findUpdates(ctx, s, target)
 		if err != nil {
 			return err
 		}

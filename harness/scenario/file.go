@@ -28,6 +28,7 @@ type file struct {
 	Version         int               `yaml:"version"`
 	Target          string            `yaml:"target,omitempty"`
 	Database        string            `yaml:"database,omitempty"`
+	Route           string            `yaml:"route,omitempty"`
 	Pace            Pace              `yaml:"pace,omitempty"`
 	Replicas        int               `yaml:"replicas,omitempty"`
 	Pooler          []faults.Role     `yaml:"pooler,omitempty"`
@@ -56,7 +57,7 @@ func Parse(data []byte) (Scenario, error) {
 	if f.Version != Version {
 		return Scenario{}, fmt.Errorf("version: this file has version %d, this harness reads version %d", f.Version, Version)
 	}
-	s := Scenario{Target: f.Target, Database: f.Database, Pace: f.Pace, Replicas: f.Replicas, Pooler: f.Pooler, Sequences: f.Sequences, Watch: f.Watch, CountOnlyEvents: f.CountOnlyEvents, Workload: f.Workload}
+	s := Scenario{Target: f.Target, Database: f.Database, Route: f.Route, Pace: f.Pace, Replicas: f.Replicas, Pooler: f.Pooler, Sequences: f.Sequences, Watch: f.Watch, CountOnlyEvents: f.CountOnlyEvents, Workload: f.Workload}
 	var err error
 	if s.Faults, err = faultfile.ParseAll(f.Faults); err != nil {
 		return Scenario{}, err
@@ -124,7 +125,7 @@ func Save(path string, s Scenario, comment ...string) error {
 
 // Format returns the text of the scenario's file.
 func Format(s Scenario, comment ...string) ([]byte, error) {
-	f := file{Version: Version, Target: s.Target, Database: s.Database, Pace: s.Pace, Replicas: s.Replicas, Pooler: s.Pooler, Sequences: s.Sequences, Watch: s.Watch, CountOnlyEvents: s.CountOnlyEvents, Workload: s.Workload}
+	f := file{Version: Version, Target: s.Target, Database: s.Database, Route: s.Route, Pace: s.Pace, Replicas: s.Replicas, Pooler: s.Pooler, Sequences: s.Sequences, Watch: s.Watch, CountOnlyEvents: s.CountOnlyEvents, Workload: s.Workload}
 	f.Faults = s.formatFaults(s.Faults)
 	for _, segment := range s.Segments {
 		f.Segments = append(f.Segments, fileSegment{Pace: segment.Pace, Workload: segment.Workload, Faults: s.formatFaults(segment.Faults)})

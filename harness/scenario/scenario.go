@@ -121,6 +121,9 @@ type Scenario struct {
 	// Database is the kind of database on which the scenario runs, unless the session's options choose one. If it is empty,
 	// the manifest decides.
 	Database string `json:",omitempty"`
+	// Route names the recorded request that stands for the orders, such as POST /invites. The trial begins from the state before
+	// that request. If it is empty, app.place does, or else the route that the run chooses for its batches.
+	Route string `json:",omitempty"`
 	// Pace says when the relays run. An empty Pace means Stepwise.
 	Pace Pace
 	// Replicas is the number of relays. With 0, the manifest decides the number of relays.

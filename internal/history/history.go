@@ -88,6 +88,8 @@ type Trial struct {
 	// app is asked to roll back.
 	Orders []string `json:"orders"`
 	Aborts []string `json:"aborts,omitempty"`
+	// Route is set if the orders are requests of this route. The commit log then says which of them have committed.
+	Route string `json:"route,omitempty"`
 	// Poison are the tokens of the orders whose events the broker refuses for ever.
 	Poison []string `json:"poison,omitempty"`
 	// Sequences is the value at which the database's sequences continued when the trial began, or 0. In JSON it is a

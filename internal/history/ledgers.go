@@ -138,6 +138,8 @@ type Row struct {
 	IsGuess bool `json:"guess,omitempty"`
 	// HasNoEvent means that no event is due for this operation: nobody knew its events, and it wrote no outbox row.
 	HasNoEvent bool `json:"no_event,omitempty"`
+	// NotDue is [Operation.NotDue] at this reading, as [JoinTypes] writes it.
+	NotDue string `json:"not_due,omitempty"`
 }
 
 // Message is one event in the broker's log. If the manifest's rule found no order in the message, Order is empty

@@ -21,6 +21,8 @@ type Operation struct {
 	Query string `json:"query"`
 	// Events has the type of each event that is due if the call commits.
 	Events []string `json:"events,omitempty"`
+	// NotDue has those of the events, at any destination, that belong to a part of the request which has not committed.
+	NotDue []string `json:"not_due,omitempty"`
 	// AreEventsUnlisted means that the manifest does not say which events the operation has.
 	AreEventsUnlisted bool `json:"unlisted,omitempty"`
 	// MustCommit means that the order has been through exactly the operations that come before this one. In any other
@@ -54,7 +56,7 @@ func (o *Operation) ReadsTable(table string) bool { return table != "" && contai
 
 // MissingEvents returns those of the due types that the events lack. The argument has one type for each event.
 func (o *Operation) MissingEvents(types []string) (missing []string) {
-	spare, wildcardCount := slices.Clone(types), 0
+	spare, wildcardCount := slices.Concat(types, o.NotDue), 0
 	for _, due := range o.Events {
 		if i := slices.Index(spare, due); due == AnyType {
 			wildcardCount++
@@ -65,6 +67,14 @@ func (o *Operation) MissingEvents(types []string) (missing []string) {
 		}
 	}
 	return append(missing, make([]string, max(0, wildcardCount-len(spare)))...)
+}
+
+// JoinTypes returns the value of [Row.NotDue]. A list would end the comparability of that released type.
+func JoinTypes(types []string) string { return strings.Join(types, "\n") }
+
+// SplitTypes undoes [JoinTypes].
+func SplitTypes(joined string) []string {
+	return strings.FieldsFunc(joined, func(r rune) bool { return r == '\n' })
 }
 
 // DescribeEvents returns the types as a phrase, such as "OrderPaid and an event".

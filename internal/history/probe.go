@@ -14,7 +14,7 @@ type ProbeKind string
 const (
 	// ProbeTime moves the timestamps in the target's tables back, so that leases and retry delays end.
 	ProbeTime ProbeKind = "time"
-	// ProbeOrder places one more order.
+	// ProbeOrder places one more order. For a route that cannot be repeated it names none, and only waits.
 	ProbeOrder ProbeKind = "order"
 	// ProbeRestart kills and restarts every instance of the role.
 	ProbeRestart ProbeKind = "restart"
@@ -187,3 +187,6 @@ func endBefore(h []Event, first int) []Event {
 	}
 	return cut
 }
+
+// IsOnlyWait reports whether the probe stands for an extra order that the trial's route cannot place.
+func IsOnlyWait(p *Probe) bool { return p.Kind == ProbeOrder && p.Order == "" }

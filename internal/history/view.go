@@ -193,7 +193,7 @@ func (v *View) Publisher() faults.Role { return v.Trial.Publisher() }
 
 // IsProbeOrder reports whether a probe placed the order. Such an order is not part of the scenario.
 func (v *View) IsProbeOrder(order string) bool {
-	return slices.ContainsFunc(v.Probes, func(e *Event) bool { return e.Probe.Kind == ProbeOrder && e.Probe.Order == order })
+	return slices.ContainsFunc(v.Probes, func(e *Event) bool { return e.Probe.Kind == ProbeOrder && e.Probe.Order == order && order != "" })
 }
 
 // IndexOf returns the index of an event in [View.Events].

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -19,6 +20,8 @@ import (
 // result (the baseline) of its workload. Baselines is safe for concurrent use.
 type Baselines struct {
 	target targets.Target
+	// defaultRoute plays the scenarios that name none. It is empty if app.place does.
+	defaultRoute string
 
 	mu                  sync.Mutex
 	baselineByWorkload  map[string]*properties.Baseline
@@ -39,7 +42,10 @@ func (b *Baselines) ForScenario(s scenario.Scenario) *properties.Baseline {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	baseline := b.baselineByWorkload[workloadKey(s)]
+	baseline := b.baselineByWorkload[b.workloadKey(s)]
+	if cmp.Or(s.Route, b.defaultRoute) != "" { // a route lists its events
+		return baseline
+	}
 	if n := b.eventsPerOrder.fixedEventCount(); baseline != nil && n > 0 && (!b.eventsPerOrder.eventsSpanSeveralCommits || !interruptsApp(s)) {
 		baseline = new(*baseline)
 		baseline.Each, baseline.Whole = n, !b.eventsPerOrder.eventsSpanSeveralCommits
@@ -54,8 +60,8 @@ func (b *Baselines) AddFaultFreeTrial(t triage.Trial) {
 	defer b.mu.Unlock()
 	b.judgementByWorkload[b.judgementKey(t.Scenario)] = t.Judgement
 	if baseline != nil {
-		b.baselineByWorkload[workloadKey(t.Scenario)] = baseline
-		if len(t.Scenario.Operations()) == 0 { // each operation has its own number of events
+		b.baselineByWorkload[b.workloadKey(t.Scenario)] = baseline
+		if len(t.Scenario.Operations()) == 0 && t.Scenario.Route == b.defaultRoute { // each operation has its own number of events
 			b.eventsPerOrder.addBaseline(t.Scenario, baseline)
 			b.outbox = baseline.Outbox
 		}
@@ -66,8 +72,8 @@ func (b *Baselines) AddFaultFreeTrial(t triage.Trial) {
 func (b *Baselines) DeriveForChain(chain plan.CellChain, cell plan.Cell) *properties.Baseline {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	baseline := chain.Baseline(b.baselineByWorkload[workloadKey(cell.Scenario)])
-	b.baselineByWorkload[workloadKey(chain.Scenario)] = baseline
+	baseline := chain.Baseline(b.baselineByWorkload[b.workloadKey(cell.Scenario)])
+	b.baselineByWorkload[b.workloadKey(chain.Scenario)] = baseline
 	return baseline
 }
 
@@ -75,7 +81,7 @@ func (b *Baselines) DeriveForChain(chain plan.CellChain, cell plan.Cell) *proper
 func (b *Baselines) areAlike(one, other scenario.Scenario) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	first, second := b.baselineByWorkload[workloadKey(one)], b.baselineByWorkload[workloadKey(other)]
+	first, second := b.baselineByWorkload[b.workloadKey(one)], b.baselineByWorkload[b.workloadKey(other)]
 	if first == nil || second == nil || (first.Later == 0) != (second.Later == 0) {
 		return false
 	}
@@ -89,7 +95,7 @@ func (b *Baselines) areAlike(one, other scenario.Scenario) bool {
 func (b *Baselines) tryBorrow(s, recorded scenario.Scenario) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	lent, events := b.baselineByWorkload[workloadKey(recorded)], b.eventsPerOrder
+	lent, events := b.baselineByWorkload[b.workloadKey(recorded)], b.eventsPerOrder
 	if lent == nil || events.minEvents != events.maxEvents {
 		return false
 	}
@@ -99,7 +105,7 @@ func (b *Baselines) tryBorrow(s, recorded scenario.Scenario) bool {
 	for _, order := range placed {
 		baseline.Events[order] = events.maxEvents
 	}
-	b.baselineByWorkload[workloadKey(s)] = &baseline
+	b.baselineByWorkload[b.workloadKey(s)] = &baseline
 	return true
 }
 
@@ -117,7 +123,7 @@ func (b *Baselines) knownOutbox() []string {
 func (b *Baselines) setBaseline(s scenario.Scenario, baseline *properties.Baseline) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.baselineByWorkload[workloadKey(s)] = baseline
+	b.baselineByWorkload[b.workloadKey(s)] = baseline
 }
 
 // storedJudgement returns the stored judgement of a fault-free scenario.
@@ -130,13 +136,13 @@ func (b *Baselines) storedJudgement(s scenario.Scenario) (properties.Judgement, 
 
 // judgementKey identifies a workload together with its number of relays.
 func (b *Baselines) judgementKey(s scenario.Scenario) string {
-	return fmt.Sprint(b.target.Relays(s.Replicas), " ", workloadKey(s))
+	return fmt.Sprint(b.target.Relays(s.Replicas), " ", b.workloadKey(s))
 }
 
 // workloadKey returns a map key for a scenario's workload, its pace, its pooler and its sequences. The key ignores
 // the scenario's faults.
-func workloadKey(s scenario.Scenario) string {
-	text, err := json.Marshal(scenario.Scenario{Pace: s.Pace, Pooler: s.Pooler, Sequences: s.Sequences, Workload: s.Workload, Segments: s.Calm().Segments})
+func (b *Baselines) workloadKey(s scenario.Scenario) string {
+	text, err := json.Marshal(scenario.Scenario{Route: cmp.Or(s.Route, b.defaultRoute), Pace: s.Pace, Pooler: s.Pooler, Sequences: s.Sequences, Workload: s.Workload, Segments: s.Calm().Segments})
 	if err != nil {
 		panic(err) // a scenario has only plain data, so encoding it cannot fail
 	}
@@ -195,3 +201,6 @@ func (e eventsPerOrder) uncheckedEventsWarning() string {
 	return fmt.Sprintf("Every order has %d events here, and the order's own commit does not seem to create them all. An event whose row was never written is not reported as lost, and "+
 		"one event is enough if the app was killed or lost its database: to judge one kind at a time, give event.when in the manifest", e.maxEvents)
 }
+
+// placesPlainOrders reports whether the scenario sends only app.place. Each operation and each route has its own events.
+func placesPlainOrders(s scenario.Scenario) bool { return len(s.Operations()) == 0 && s.Route == "" }

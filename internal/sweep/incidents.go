@@ -111,7 +111,7 @@ func (p *incidentPlayer) whyNotApplicable(c incident.Case) string {
 	if err := CheckScenario(c.Scenario, p.run.Target); err != nil {
 		return err.Error()
 	}
-	return p.run.Pool.Jobs[0].WhyNotApplicable(c.Scenario)
+	return p.run.whyNotApplicable(c.Scenario)
 }
 
 // casesToExecute returns the applicable cases of this shard in their order, and marks those of other shards.

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -14,10 +15,11 @@ import (
 // This file keeps what a run learns about its target, and tells it to the gate.
 
 func (r *Run) newQuestion(s scenario.Scenario, p gate.Purpose, given trial.Options) gate.Question {
+	s.Route = cmp.Or(s.Route, r.Baselines.defaultRoute)
 	// A fault that is meant for an event must not hit a heartbeat. Recordings and the faults that are planned from them
 	// count alike. Any other faults keep the numbers that they were written with.
 	if len(s.AllFaults()) == 0 || p != gate.ForReplay && p != gate.ForAnyVerdict {
-		s.CountOnlyEvents = r.Target.Event.ExcludesMessages()
+		s.CountOnlyEvents = r.Target.Event.ExcludesMessages() || s.Route != ""
 	}
 	return gate.Question{
 		Scenario: s, Purpose: p, Given: given,

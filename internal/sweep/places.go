@@ -50,6 +50,7 @@ func (r *Run) newPlaceFinder(ctx context.Context, stepwise plan.Recording) func(
 		}
 		// A thread that waits for the tracer looks idle, so the clock must not skip.
 		o := trial.Options{Origins: &origins.Recorder{}, RealClock: true, IsRecheck: len(s.AllFaults()) > 0, ShouldGiveUp: isOver, IsEnough: isEnough}
+		o.Route = r.routeOf(s)
 		o.UseFullAckTimeout = !o.IsRecheck // a slowed consumer would get its event twice
 		if len(s.Operations()) > 0 {
 			o.Learned = r.operations.learned

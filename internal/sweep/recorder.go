@@ -49,7 +49,9 @@ type Recorder struct {
 }
 
 // FaultFreeRuns returns the workloads that the run records.
-func (r *Run) FaultFreeRuns() []plan.Run {
+func (r *Run) FaultFreeRuns() []plan.Run { return r.withRouteRuns(r.runsOfOrders()) }
+
+func (r *Run) runsOfOrders() []plan.Run {
 	if len(r.Options.Incidents) > 0 { // the stepwise run shows all anchors
 		return plan.Runs(TargetShape(r.Target, r.Options.Orders))[:1]
 	}
@@ -70,7 +72,7 @@ func namesOf(runs []plan.Run) (names []string) {
 func (rec *Recorder) missingRuns() []plan.Run {
 	return slices.DeleteFunc(rec.run.FaultFreeRuns(), func(run plan.Run) bool {
 		_, found := rec.recordingOfRun(run.Name)
-		return found
+		return found || rec.run.whyLeftOut(run.Name) != ""
 	})
 }
 
@@ -133,6 +135,10 @@ func (rec *Recorder) record(ctx context.Context, worker int, run plan.Run, retry
 	t, err := w.executeFor(ctx, run.Scenario, gate.ForRecording, trial.Options{ReadsControls: run.Name == plan.RunStepwise || run.Name == plan.RunBatch})
 	if mayComeFromOverload(t, err) && !r.Budget.isUsedUp() && retryLater() {
 		r.Options.Log.Debug("a fault-free run is retried alone", "run", run.Name, "why", t.UnknownReasons(), "error", err)
+		return nil
+	}
+	if why := r.whyRunIsLeftOut(run, t, err); why != "" {
+		rec.leaveOut(run, why)
 		return nil
 	}
 	if err != nil {
@@ -251,7 +257,7 @@ func (rec *Recorder) reportFailedDoctorStep(t triage.Trial) {
 // findFailedDoctorStep returns the step of the doctor's check that explains the unknown verdict of a fault-free run,
 // or nil.
 func findFailedDoctorStep(target targets.Target, t triage.Trial) *diagnosis.Step {
-	if t.Judgement.Verdict != properties.UnknownResult || t.InfraErr != nil || len(t.Scenario.Operations()) > 0 {
+	if t.Judgement.Verdict != properties.UnknownResult || t.InfraErr != nil || !placesPlainOrders(t.Scenario) {
 		return nil
 	}
 	step, found := diagnosis.FirstWrongStep(diagnosis.Steps(t.History, symptom.FactsOfFinishedTrial(target.Manifest, t.Observations, t.LogsDir)))
@@ -267,6 +273,9 @@ func findFailedDoctorStep(target targets.Target, t triage.Trial) *diagnosis.Step
 // only if the target produces several events per order.
 func (rec *Recorder) ensureBatchBaseline(ctx context.Context) error {
 	r := rec.run
+	if r.routes.lead != nil { // a route lists its events
+		return nil
+	}
 	for _, run := range plan.Runs(TargetShape(r.Target, max(2, r.Options.Orders))) {
 		if events := r.Baselines.eventsPerOrder; run.Name == plan.RunBatch && events.maxEvents >= 2 && !events.hadSeveralPendingOrders {
 			t, err := r.recordingWorker(0).Execute(ctx, run.Scenario, trial.Options{})

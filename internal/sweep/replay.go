@@ -107,7 +107,7 @@ func (r *Replayed) preferFailedBaseline(baseline triage.Trial) {
 // Replay executes a scenario once without its faults, as the baseline, and then the given number of
 // times with them.
 func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out Replayed, err error) {
-	if why := r.Pool.Jobs[0].WhyNotApplicable(s); why != "" {
+	if why := r.whyNotApplicable(s); why != "" {
 		reasons := []string{"the scenario is not applicable: " + why}
 		return Replayed{NotApplicable: why, Why: reasons, Judgement: properties.Judgement{Verdict: properties.UnknownResult, Why: reasons}}, nil
 	}

@@ -44,7 +44,7 @@ func (r *Run) Result() report.Result {
 	}
 	report.SetDatabase(&out.Environment, r.Servers.Database, r.Servers.DatabaseVersion)
 	out.Caveat = r.withLearnedKeys(cmp.Or(out.Caveat, r.uncheckedEventsWarning()))
-	if events.maxEvents > 1 && events.fixedEventCount() == 0 {
+	if events.maxEvents > 1 && events.fixedEventCount() == 0 && r.routes.lead == nil {
 		out.Events = events.maxEvents
 	}
 	if r.Options.Shard.Of > 0 {
@@ -61,11 +61,13 @@ func (r *Run) Result() report.Result {
 	if out.Hops, out.Path = r.Path(); !r.coverage.hasTestedCell() {
 		out.Path = nil
 	}
-	out.Operations = r.testedOperations()
+	if r.addRoutes(&out); !manifest.HasOnlyRoutes(r.Target.Manifest) {
+		out.Operations = r.testedOperations()
+	}
 	if out.Verdict == properties.Pass && out.Complete() && r.Options.Quick && r.Options.Faults == nil && out.Shard == nil {
 		out.Why = append(out.Why, report.UntestedStepReasons(out.Path)...)
 	}
-	if out.Verdict == properties.Pass && out.Complete() && r.coverage.hasTestedCell() && r.Options.Faults == nil && r.Options.PointFilter == "" && out.Shard == nil {
+	if r.hasTriedAllFaults(out) {
 		out.Why = slices.Concat(out.Why, untestedOperationReasons(out.Operations), untestedConsumerReasons(r.Target.Manifest, out.Operations))
 	}
 	if why := r.pendingControl.whyUnproven(); why != "" && out.Verdict == properties.Pass {
@@ -85,7 +87,7 @@ func (r *Run) Result() report.Result {
 
 // uncheckedEventsWarning returns "" if the manifest lists the events of an order, because each of them is then due.
 func (r *Run) uncheckedEventsWarning() string {
-	if r.Target.Operations[manifest.OperationPlace].Events != nil {
+	if r.Target.Operations[manifest.OperationPlace].Events != nil || r.routes.lead != nil {
 		return ""
 	}
 	return r.Baselines.eventsPerOrder.uncheckedEventsWarning()

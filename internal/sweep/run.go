@@ -116,6 +116,7 @@ type Run struct {
 	notes            *closingNotes
 	pendingControl   pendingControl
 	operations       operationLearner
+	routes           routeState
 	realWaits        realWaits
 	skippedTime      atomic.Int64 // a time.Duration
 	// hasSeenLateDelivery is true once a trial has passed after its event or effect had to wait for a time in a row.
@@ -166,6 +167,9 @@ func (r *Run) executePhases(ctx context.Context) (err error) {
 	}
 	if err := r.recordBeforeFaults(ctx); err != nil || r.HasStoppedAtViolation() {
 		return err
+	}
+	if needsOrder := len(r.Options.Incidents) > 0 || r.Options.explores() || claimsOneOwner(r.Target); needsOrder && !r.hasOrder() {
+		return InputErrorf("incidents, random scenarios and the claim one-owner need many orders, and %s: write app.place", whyNoOrder)
 	}
 	if len(r.Options.Incidents) > 0 {
 		return r.incidents.play(ctx)

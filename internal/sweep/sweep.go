@@ -33,7 +33,7 @@ func (r *Run) Sweep(ctx context.Context) error {
 		cellsFirst = 1
 	}
 	runs := r.Recorder.missingRuns()
-	if r.hasContestAmongCells() && r.Options.PointFilter == "" {
+	if r.hasOrder() && r.hasContestAmongCells() && r.Options.PointFilter == "" {
 		runs = append(runs, r.contestRun())
 	}
 	s.queue.holdsBackOthers = r.holdsBackOthers
@@ -177,7 +177,7 @@ func (r *Run) planOptions() plan.Options {
 		Faults: r.Options.Faults, PointFilter: r.Options.PointFilter, HasSingleOrder: r.Options.Orders == 1, UsesChains: r.Options.MaxChainLength > 1,
 		AutoCommitInterval: r.Servers.AutoCommitInterval, LeaseByRole: leases, HarnessWritesOrders: len(r.Target.App.SQL) > 0,
 		Broker: r.Servers.Broker, CannotSilence: r.Servers.CannotSilence, Quick: r.Options.Quick, SharesStarts: r.sharesStarts(),
-		HasOwnConsumer: !r.Target.HasBuiltinConsumer(), FailedBefore: r.failedBefore,
+		HasOwnConsumer: !r.Target.HasBuiltinConsumer(), FailedBefore: r.failedBefore, RoutesForRelays: r.routesForRelays(),
 	}
 }
 

@@ -21,6 +21,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -69,6 +70,10 @@ func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Op
 
 // executeOnJob executes a scenario, and keeps what counts for the run even if the trial is never judged.
 func (w Worker) executeOnJob(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
+	if why := w.run.whyRouteDoesNotFit(s); why != "" {
+		return trial.Outcome{}, &trial.TargetError{Stage: target.StageOrder, What: "the scenario is not applicable: " + why}
+	}
+	o.Route = w.run.routeOf(s)
 	out, err := w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
 	w.run.pendingControl.addTrial(out.History)
 	w.run.progress.countStarts(report.StartsOf(out.History))
@@ -150,7 +155,7 @@ func (w Worker) RunInParallel(ctx context.Context, n int, do func(context.Contex
 
 // SupportsScenario implements [triage.Executor].
 func (w Worker) SupportsScenario(s scenario.Scenario) bool {
-	return s.Validate() == nil && CheckScenario(s, w.run.Target) == nil
+	return s.Validate() == nil && CheckScenario(s, w.run.Target) == nil && w.run.whyRouteDoesNotFit(s) == ""
 }
 
 // BudgetSpent implements [triage.Executor].
@@ -172,7 +177,12 @@ func (w Worker) JudgeBaseline(ctx context.Context, s scenario.Scenario) (propert
 func (w Worker) ReplayCommand(s scenario.Scenario) string {
 	placed, _ := s.Orders()
 	target, orders := TargetName(w.run.Target), strconv.Itoa(len(placed))
-	for _, run := range plan.Runs(TargetShape(w.run.Target, len(placed))) {
+	shape := TargetShape(w.run.Target, len(placed))
+	runs := plan.Runs(shape)
+	if s.Route != w.run.Baselines.defaultRoute && s.Route != "" {
+		runs = []plan.Run{plan.RouteRun(shape, s.Route)}
+	}
+	for _, run := range runs {
 		if len(s.Segments)+len(s.Pooler) > 0 || s.Sequences > 0 || s.Watch != "" || s.Pace != run.Scenario.Pace || s.Replicas != run.Scenario.Replicas || !reflect.DeepEqual(s.Workload, run.Scenario.Workload) {
 			continue
 		}

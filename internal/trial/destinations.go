@@ -35,7 +35,7 @@ func WhyDestinationsAreUnknown(t targets.Target, s scenario.Scenario) string {
 		case name == "":
 		case t.Destinations[name].Kind == "":
 			return fmt.Sprintf("the manifest has no destination %s; its key destinations has %v", name, manifest.DestinationNames(t.Manifest))
-		case slices.Contains(manifest.CallersOf(t.Manifest, name), link.Role):
+		case slices.Contains(manifest.CallersOf(t.Manifest, name), link.Role), s.Route != "", manifest.HasOnlyRoutes(t.Manifest):
 		case link.Is(faults.Consumer):
 			return fmt.Sprintf("the link %s gets no faults, because %s.effects has no line call %s", link, link.Role, name)
 		case !manifest.GetsEvents(t.Manifest, name):

@@ -91,6 +91,9 @@ type Job struct {
 
 // NewJob creates the target's schema in a template database. The target must already be built, see [Build].
 func NewJob(ctx context.Context, c Config) (*Job, error) {
+	if manifest.HasOnlyRoutes(c.Target.Manifest) {
+		c.Target = manifest.WithoutOrders(c.Target)
+	}
 	events, err := payload.NewEventReader(ctx, c.Target.EventWithAbsolutePaths())
 	if c.Target.Handlers != nil { // a target without a broker has no rules, and no message to apply them to
 		events = &manifest.EventReader{}
@@ -134,6 +137,9 @@ func (j *Job) Execute(ctx context.Context, s scenario.Scenario, baseline *proper
 		if err := j.launcher.Stack.UseOwnBroker(ctx); err != nil {
 			return Outcome{}, err
 		}
+	}
+	if o.Route != nil {
+		return j.executeRoute(ctx, s, baseline, o)
 	}
 	return j.executeWithAcceptedLogin(ctx, func() *trial { return &trial{scenario: s, baseline: baseline, options: o} })
 }
@@ -258,6 +264,8 @@ type Options struct {
 	// RealTime puts off the first probe of a role. Use this option to confirm a violation that a moved timestamp may have
 	// caused.
 	RealTime properties.RealWait
+	// Route is set if the scenario's orders are its requests. The scenario must fit it, see [WhyRouteDoesNotFit].
+	Route *Route
 	// RealClock keeps the trial from skipping idle time.
 	RealClock bool
 	// WaitForFirstPoll delays the first order until the relays have polled, as in the recorded fault-free run. Use

@@ -66,6 +66,9 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 	t.instances, err = target.NewGroup(ctx, l.Target.App)
 	t.instances.OnMockRejection = t.recorder.ObserveRejection
 	t.instances.OnServiceExit, t.instances.Noun = t.cancel, brokers.Of(l.Target.Broker.Kind).Noun
+	if t.route != nil {
+		t.useRoute()
+	}
 	return cmp.Or(err, t.instances.UseOperations(l.Target.Operations))
 }
 

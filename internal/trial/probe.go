@@ -28,6 +28,8 @@ import (
 type prober struct {
 	// UnusedOrders are the tokens that the extra orders take, as [spareOrders] returns them.
 	UnusedOrders []string
+	// HasNoExtraOrder means that the request cannot be repeated.
+	HasNoExtraOrder bool
 	// PlacedOrders are the tokens of the extra orders so far.
 	PlacedOrders []string
 	// PlaceOrder places an order and waits for the app's answer.
@@ -92,6 +94,10 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 			}
 		}
 		return p.Nemesis.Restart(probe.Role)
+	}
+	if p.HasNoExtraOrder {
+		p.record(probe)
+		return nil
 	}
 	if len(p.UnusedOrders) == 0 {
 		return fmt.Errorf("probe the %s: every spare order has been placed", probe.Role)

@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -39,9 +40,10 @@ type trial struct {
 	scenario    scenario.Scenario
 	baseline    *properties.Baseline // may be nil
 	options     Options
-	dryRun      *dryRun // nil in a trial that will be judged
-	live        *Live   // nil unless the caller operates the trial
-	watcher     Watcher // may be nil
+	route       *route.Route // nil unless the orders are requests of a route
+	dryRun      *dryRun      // nil in a trial that will be judged
+	live        *Live        // nil unless the caller operates the trial
+	watcher     Watcher      // may be nil
 	limits      outlook.Limits
 	orderFinder *manifest.OrderFinder
 	cancel      context.CancelCauseFunc // ends the context of the whole trial
@@ -128,7 +130,7 @@ func (t *trial) run(ctx context.Context, logs string) error {
 	if err := t.ledgers.CheckTablesOfOperations(ctx, t.launcher.Target.Manifest); err != nil {
 		return err
 	}
-	if t.recordUnrefusedPoison(); !t.limits.HasFaults && t.dryRun == nil {
+	if t.recordUnrefusedPoison(); !t.limits.HasFaults && t.dryRun == nil && t.route == nil {
 		if err := t.ledgers.RecordSecondWitness(ctx); err != nil {
 			return err
 		}
@@ -233,7 +235,7 @@ func (t *trial) recordHistoryHeader() {
 // WriteScenarioToHeader writes the scenario's orders and faults into head, the first event of a history.
 func WriteScenarioToHeader(head *properties.Trial, s scenario.Scenario) {
 	head.Orders, head.Aborts = s.Orders()
-	head.Poison, head.Faults = s.PoisonOrders(), nil
+	head.Route, head.Poison, head.Faults = s.Route, s.PoisonOrders(), nil
 	for _, f := range s.AllFaults() {
 		head.Faults = append(head.Faults, f.String())
 	}
@@ -251,6 +253,7 @@ func (t *trial) finishHistory() []properties.Event {
 	events[0].Trial.Orders = slices.Concat(withOperations(events[0].Trial.Orders, t.commitLog.Operations), t.trafficOrders[:t.placedTrafficCount], t.prober.PlacedOrders)
 	for _, e := range events {
 		t.ledgers.ResolveOrderTokens(e)
+		t.writeNotDue(e)
 	}
 	return events
 }

@@ -31,6 +31,11 @@ type Result struct {
 	Hops []Hop `json:"hops,omitempty"`
 	// Path lists the steps of one order's event in the stepwise run. It is empty if that run got no cells.
 	Path []PathStep `json:"path,omitempty"`
+	// Routes lists the routes that owe something, if the manifest has the key requests. SilentRoutes names the other writes.
+	Routes       []Route  `json:"routes,omitempty"`
+	SilentRoutes []string `json:"silent_routes,omitempty"`
+	// HasNoOrder means that no route can be repeated, so that batches and races were left out.
+	HasNoOrder bool `json:"no_order,omitempty"`
 	// Operations lists the operations of the target, beginning with place. The results of older releases lack it.
 	Operations []Operation `json:"operations,omitempty"`
 	// Clock is nil in the results of older releases.

@@ -60,7 +60,7 @@ func readProbes(h []history.Event, t *orderTrace, v properties.Violation) probeR
 	}
 	var starts []int
 	for _, e := range h {
-		if e.Probe != nil && e.Probe.Role == t.owingRole {
+		if e.Probe != nil && e.Probe.Role == t.owingRole && !history.IsOnlyWait(e.Probe) {
 			r.list, starts = append(r.list, probe{Probe: *e.Probe, at: e.At}), append(starts, cmp.Or(e.Probe.Decided.Seq, e.Seq))
 		}
 	}

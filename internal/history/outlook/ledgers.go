@@ -103,7 +103,7 @@ type ledgers struct {
 	pendingChangedAt time.Duration
 	// broker is the last reading of what the broker holds for the consumers.
 	broker history.Ledger
-	// hasNoBacklog is true if an event joins the log only when the consumer has accepted it.
+	// hasNoBacklog is true if an event joins the log only when the consumer has accepted it, or if nobody consumes it.
 	hasNoBacklog bool
 	// consumersChangedAt is when the effects or the broker's backlog last changed.
 	consumersChangedAt       time.Duration
@@ -130,6 +130,7 @@ func newLedgers(findOrder func(string) string) ledgers {
 func (l *ledgers) observeHeader(t *history.Trial) {
 	l.state.keeper, l.hasPrograms = t.StateKeeper, len(t.Programs) > 0
 	l.applies, l.typeByEventID = t.Applies, map[string]string{}
+	l.hasNoBacklog = t.Route != "" && !slices.Contains(t.Roles, string(faults.Consumer))
 	l.further, l.repeats.trial = newFurtherLogs(t), t
 	if l.consumers = t.Consumers; t.Baseline != nil {
 		l.eventsPerOrder, l.subscriptions = max(1, t.Baseline.Each), t.Baseline.Subscriptions
@@ -199,7 +200,7 @@ func (l *ledgers) observeRows(at time.Duration, rows []history.Row) {
 		if row.HasNoEvent {
 			l.operationByToken[row.Order] = &history.Operation{Name: cmp.Or(l.operationByToken[row.Order], &history.Operation{}).Name}
 		}
-		if !l.committed[row.Order] {
+		if l.takeNotDue(row) || !l.committed[row.Order] {
 			l.committed[row.Order] = true
 			l.updateEvent(at, row.Order)
 		}
@@ -216,6 +217,17 @@ func (l *ledgers) observeRows(at time.Duration, rows []history.Row) {
 			l.addEvent(at, order, event)
 		}
 	}
+}
+
+// takeNotDue reports whether a request in several commits owes other events than at the last reading.
+func (l *ledgers) takeNotDue(row history.Row) bool {
+	known := l.operationByToken[row.Order]
+	if known == nil || history.JoinTypes(known.NotDue) == row.NotDue {
+		return false
+	}
+	operation := *known
+	operation.NotDue, l.operationByToken[row.Order] = history.SplitTypes(row.NotDue), &operation
+	return true
 }
 
 // forgetUndoneOrders ends all debts for the orders that a failover has taken away.

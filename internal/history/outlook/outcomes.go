@@ -159,7 +159,9 @@ func (v inquiryReview) delayOf(item Item) Delay {
 	case !hasArrived && (order == nil || !v.end.hasOutcome[v.probed]):
 	case !hasArrived:
 		_, d.WasSkipped = v.fold.ledgers.newerArrivedAt(v.inquiry, item)
-		if d.Outcome = history.Stuck; d.WasSkipped || v.wasNothingOwing || v.isBehindSlotPosition(item) {
+		// Without a pending query and an extra order, nothing suggests that an event still waits.
+		isNowhere := v.wasNothingOwing || order.Order == "" && item.Order != ""
+		if d.Outcome = history.Stuck; d.WasSkipped || isNowhere || v.isBehindSlotPosition(item) {
 			d.Outcome = history.Lost
 		}
 	case v.wasStateOverwritten(item, arrivedAt):
@@ -169,13 +171,19 @@ func (v inquiryReview) delayOf(item Item) Delay {
 		newerAt, hasNewer := v.fold.ledgers.newerArrivedAt(v.inquiry, item)
 		d.MayComeFromElapse = v.mayRememberTime && hasNewer && newerAt <= restart.at
 	// A relay that sleeps until a row is due has not noticed that the time has moved. The extra order only woke it.
-	case order != nil && arrivedAt > order.at && arrivedAt <= v.end.at && (!v.isDueAfterRealWait() || v.wasSilent):
+	case v.cameAfterExtraOrder(arrivedAt) && (!v.isDueAfterRealWait() || v.wasSilent):
 		d.Outcome, d.BroughtBy = history.Stalled, history.ProbeOrder
 	case arrivedAt > first.at:
 		d.Outcome, d.BroughtBy = history.Late, history.ProbeTime
 		d.Lateness = v.latenessOf(arrivedAt)
 	}
 	return d
+}
+
+func (v inquiryReview) cameAfterExtraOrder(arrivedAt time.Duration) bool {
+	order := v.find(history.ProbeOrder)
+	wasPlaced := order != nil && order.Order != ""
+	return wasPlaced && arrivedAt > order.at && arrivedAt <= v.end.at
 }
 
 func (v inquiryReview) mayHaveLongerTimer() bool {

@@ -130,7 +130,13 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	x.jobCost = x.jobCost.plus(costOfSchemas())
 	x.jobCost.processor /= time.Duration(len(r.Pool.Jobs))
 	x.meter.watchJobs(r.Pool)
-	ok(diagnosis.Schema, describeSchema(x.target))
+	if ok(diagnosis.Schema, describeSchema(x.target)); manifest.HasOnlyRoutes(x.target.Manifest) {
+		return x.examineRoutes(ctx, s, r)
+	}
+	return x.examineOrders(ctx, s, r)
+}
+
+func (x *examiner) examineOrders(ctx context.Context, s *session.Session, r *sweep.Run) error {
 
 	dry, err := DryRun(ctx, r, x.addSteps)
 	// The app's own timeouts may have expired while the machine was briefly busy. So if the app refused the order,

@@ -148,6 +148,7 @@ func (x *explorer) explore(ctx context.Context, given GivenRequest, n int) (whyN
 	if !request.NamesOrder(*o.last()) {
 		whyNot, err := x.tryAsCreator(ctx, creator)
 		if whyNot != "" {
+			x.takeAsUnrelated(o)
 			whyNot = "it neither names an order, as with $ID or a value of the first request, nor creates one: " + whyNot
 		}
 		return whyNot, err

@@ -377,6 +377,9 @@ func (in *Init) Finish() (missing []draft.Key) {
 		}
 	}
 	mark(Start.Key(), len(m.App.Start)+len(m.App.SQL) == 0, "the command that starts the service, such as [./service]")
+	if manifest.HasOnlyRoutes(*m) {
+		return missing
+	}
 	mark(Request.Key(), in.lacksRequests(), `the request that places an order, such as {http: POST /orders, body: '{"ref":"{{.Order}}"}'}`)
 	mark(Committed.Key(), m.Committed == "", "the query for the committed orders, such as SELECT ref, id FROM orders")
 	hasHandlers := in.destination().IsAbsent

@@ -21,7 +21,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
@@ -156,7 +155,7 @@ func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
 		o.openWrites.Add(1)
 		defer o.openWrites.Add(-1)
 	}
-	o.collectSecrets(*x)
+	x.AddSecretsTo(o.recorder.in.Secrets)
 	begin, writeCount := o.live.Elapsed(), o.seen.of(manifest.RoleApp).writeCount
 	send()
 	if x.HasRows = o.seen.of(manifest.RoleApp).writeCount > writeCount; hasFailed(*x) {
@@ -194,18 +193,6 @@ func (o *offer) showRequest(ctx context.Context, x *har.Exchange, begin time.Dur
 		x.HasRows, text = rows != "", text+", "+cmp.Or(rows, "no rows")
 	}
 	o.recorder.tell("request", "%s", text)
-}
-
-// collectSecrets has a request's secrets masked before the service's log or the command's output can repeat them.
-func (o *offer) collectSecrets(x har.Exchange) {
-	const maxSearchedBytes = 64 << 10
-	known := o.recorder.in.Secrets
-	for _, text := range []string{x.URI, string(x.Body[:min(len(x.Body), maxSearchedBytes)])} {
-		known.AddSpans(text, secret.InText(text))
-	}
-	for name := range x.Header {
-		known.AddSpans(x.Header.Get(name), secret.InHeader(name, x.Header.Get(name)))
-	}
 }
 
 // withDatabase waits for its turn, and calls use unless this start has ended.

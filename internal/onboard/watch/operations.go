@@ -17,6 +17,8 @@ const operationsKey draft.Key = "operations"
 
 // Operations is what the requests after the first have shown.
 type Operations struct {
+	// Unrelated are the requests that neither name nor create an order. They may be routes of their own.
+	Unrelated []manifest.Request
 	// List begins with place, and has the order of the requests. It is empty unless another operation has worked.
 	List           []Operation
 	Type, Sequence infer.Key

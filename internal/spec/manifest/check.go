@@ -68,6 +68,7 @@ func checkTarget(t Target, f *problemList) {
 	checkClock(t.Manifest, f)
 	checkApp(t, f)
 	checkOperations(t, f)
+	checkRoutes(t, f)
 	checkRelay(t, f)
 	checkSchedule(t, f)
 	checkConsumers(t, f)

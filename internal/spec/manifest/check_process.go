@@ -230,7 +230,7 @@ func checkAppCanCreateSchema(t Target, f *problemList) {
 	switch {
 	case len(a.SQL) > 0:
 		f.add("schema", "sql is run by the harness's own process, which makes no tables; write a list of SQL files or a migration command")
-	case len(a.Place) == 0 && a.Ready == (Ready{}) && !f.hasProblem("app"):
+	case !t.takesRequests() && a.Ready == (Ready{}) && !f.hasProblem("app"):
 		f.add("app.ready", `the key is missing, and "schema: by app" needs it to know when the tables exist; %s`, readyKeySyntaxHint)
 	}
 }

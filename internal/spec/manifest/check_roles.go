@@ -20,6 +20,8 @@ func checkApp(t Target, f *problemList) {
 	a := t.App
 	drivers := keysThatAreSet([]manifestKeyPresence{{"stdio", a.Stdio}, {"place", len(a.Place) > 0}, {"sql", len(a.SQL) > 0}})
 	switch {
+	case len(drivers) == 0 && t.Requests != nil:
+		checkProcess(t, RoleApp, a.Process, f)
 	case len(drivers) == 0 && f.hasProblem("app"):
 	case len(drivers) == 0:
 		f.add("app", "none of stdio, place and sql is set; write one of them: %s", orderPlacementHint)

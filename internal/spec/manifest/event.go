@@ -109,6 +109,8 @@ type EventReader struct {
 	// if the rules read the body as it is.
 	DecodeBody func(body []byte) ([]byte, error)
 
+	// find takes the place of the rules, unless it is nil.
+	find func(Message) []EventReading
 	// A rule that the manifest does not set is nil.
 	eventArrayRule, orderRule, eventIDRule, keyRule, sequenceRule, typeRule *fieldrule.Rule
 	eventConditions                                                         fieldrule.Conditions
@@ -161,6 +163,11 @@ func compileEventRules(r EventRules, report func(key, text string, err error)) *
 	return reader
 }
 
+// ReaderWith returns a reader that decodes bodies as r does, and has a function in place of rules.
+func ReaderWith(r *EventReader, find func(Message) []EventReading) *EventReader {
+	return &EventReader{Format: r.Format, DecodeBody: r.DecodeBody, find: find}
+}
+
 // Decode returns the message with its body as the rules read it. A message that is already decoded is returned unchanged.
 func (r *EventReader) Decode(m Message) Message {
 	if r.DecodeBody == nil || m.EncodedBody != nil {
@@ -176,6 +183,9 @@ func (r *EventReader) Decode(m Message) Message {
 // not match `event.when` are left out. If the message cannot be read at all, the result is one EventReading whose field
 // Err is set and whose field Event is false.
 func (r *EventReader) Events(m Message) []EventReading {
+	if r.find != nil {
+		return r.find(r.Decode(m))
+	}
 	elements, err := r.split(m)
 	if err != nil {
 		return []EventReading{{Err: fmt.Errorf("which are its events: %w", err)}}

@@ -2,6 +2,9 @@ package manifest
 
 // KeysToLearn returns the keys that a trial needs, and that the manifest leaves to a fault-free run.
 func KeysToLearn(m Manifest) (keys []string) {
+	if HasOnlyRoutes(m) {
+		return nil
+	}
 	handlers := handlersWithDefaults(m)
 	readsMessages := handlers == nil
 	keys = keysThatAreSet([]manifestKeyPresence{

@@ -51,6 +51,9 @@ type Manifest struct {
 	NotStarted map[string]string `json:",omitempty" yaml:"not-started,omitempty"`
 	// Setup lists the steps that run once in each trial, before the first order.
 	Setup []SetupStep `yaml:"setup,omitempty"`
+	// Requests says where the owner's requests come from. Routes is a map from the name of a route to what it owes.
+	Requests *Requests        `json:",omitempty" yaml:"requests,omitempty"`
+	Routes   map[string]Route `json:",omitempty" yaml:"routes,omitempty"`
 	// Committed is an SQL query that returns the committed orders. The query selects the order's name, such as o1,
 	// and optionally the row's own id.
 	Committed string `yaml:"committed"`
@@ -137,9 +140,9 @@ func (m Manifest) Process(role string) Process {
 }
 
 // HasBuiltinConsumer reports whether the harness plays the consumer. It does so if the manifest has none, unless
-// messages end at the destination.
+// messages end at the destination, or the manifest has only routes.
 func (m Manifest) HasBuiltinConsumer() bool {
-	return !HasOwnConsumer(m) && !brokers.Of(m.Broker.Kind).IsFinal
+	return !HasOwnConsumer(m) && !brokers.Of(m.Broker.Kind).IsFinal && !HasOnlyRoutes(m)
 }
 
 // PoolerTransaction is the value of [Process.Pooler] for PgBouncer in transaction mode.

@@ -19,6 +19,9 @@ type Overlooked struct {
 // previous order, is no such part. Nor is a message or an element that `event.when` excludes. The function tokenOf
 // returns the token of the order that a rule's value refers to, which may be the id of a row.
 func (r *EventReader) Overlooked(m Message, orders *OrderFinder, tokenOf func(value string) string) (found []Overlooked) {
+	if r.find != nil {
+		return nil
+	}
 	parts, _ := r.split(m) // Events reports the error
 	for _, part := range parts {
 		var own string // the order that the rules have read

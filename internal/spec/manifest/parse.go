@@ -158,7 +158,7 @@ func (t Target) WithDefaults() Target {
 	t.Drain.Polls = cmp.Or(t.Drain.Polls, defaultDrainPolls)
 	t.Drain.Seconds = cmp.Or(t.Drain.Seconds, defaultDrainSeconds)
 	t.App.Replicas = max(t.App.Replicas, 1)
-	if len(t.App.Place) > 0 && t.App.Ready == (Ready{}) {
+	if t.takesRequests() && t.App.Ready == (Ready{}) {
 		t.App.Ready.Port = true
 	}
 	t.Relay.Replicas = max(t.Relay.Replicas, 1)

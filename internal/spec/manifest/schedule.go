@@ -46,7 +46,7 @@ func checkSchedule(t Target, f *problemList) {
 func checkScheduledRequest(t Target, f *problemList) {
 	const key = "relay.request"
 	r := t.Relay
-	if len(t.App.Place) == 0 {
+	if !t.takesRequests() {
 		f.add(key, "the app takes no requests, because it has no place; write the relay as a command with start")
 	}
 	checkRequest(key, *r.Request, setupTemplateScope(t.namesSavedBySetup()), f)

@@ -187,7 +187,7 @@ func checkSetup(t Target, f *problemList) {
 			checkTemplate(f, at+".sql", step.SQL, known)
 		case !isRequest:
 			f.add(at, "the step does nothing; %s", setupStepHint)
-		case len(t.App.Place) == 0 && step.Kind() != RequestCommand && step.Role == "":
+		case !t.takesRequests() && step.Kind() != RequestCommand && step.Role == "":
 			f.add(at, "the app takes no requests, because it has no place; write the step as sql or as run")
 		default:
 			checkRequest(at, step.Request, known, f)

@@ -116,7 +116,7 @@ func (b Bug) viewOf(h []history.Event) *history.View {
 func (b Bug) orderAlone() (s scenario.Scenario, token string) {
 	const name = "o1"
 	operation, order := manifest.SplitToken(b.Order)
-	s = scenario.Scenario{Target: b.Scenario.Target, Database: b.Scenario.Database, Pace: scenario.Stepwise}
+	s = scenario.Scenario{Target: b.Scenario.Target, Database: b.Scenario.Database, Route: b.Scenario.Route, Pace: scenario.Stepwise}
 	for step := range b.Scenario.SingleSteps() {
 		switch o := cmp.Or(step.Place, step.Abort); {
 		case step.Subject() != order:

@@ -12,6 +12,8 @@ import (
 
 // Options say which cells the user wants, and what the planner must know about the target.
 type Options struct {
+	// RoutesForRelays are the routes that also get the faults of their relay, and those that all handlers of a consumer share.
+	RoutesForRelays []string
 	// Quick replaces the cells of the whole sweep with those of the quick plan.
 	Quick bool
 	// Faults are the kinds of fault; nil means [DefaultFaults].

@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/host/clock"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/host/jvm"
@@ -94,6 +95,7 @@ type Session struct {
 	ports               *trial.Ports
 	containers          *trial.Containers
 	builds              *buildCache
+	watchedRoutes       *sweep.Routes
 	watchedSchema       watchedSchema
 	classArchives       *jvm.Cache
 	sharesParentServers bool   // true for a result of Split, whose servers belong to the original session

@@ -25,6 +25,8 @@ type CommitLog struct {
 	Names *RowNames
 	// Operations is nil in a trial that only places orders.
 	Operations *Operations
+	// Route is nil unless the orders are requests of a route.
+	Route *RouteLog
 	// IsAvailable is set by Start. It is false if the server does not allow logical decoding, which can happen
 	// on a user's own server. The commits are then known only from the proxies.
 	IsAvailable bool
@@ -32,6 +34,7 @@ type CommitLog struct {
 	startErr error // why the log is not available
 	// reading keeps two goroutines from reading at once, because a slot has only one reader at a time.
 	reading sync.Mutex
+	parsed  parsedLog
 }
 
 // Start tells PostgreSQL to retain all later commits for logical decoding.
@@ -69,9 +72,7 @@ func (c *CommitLog) readWithValues(ctx context.Context) (_ []properties.Commit, 
 	if !c.IsAvailable {
 		return nil, nil, nil
 	}
-	c.reading.Lock()
-	decoded, err := database.AllCommits(ctx, c.DB)
-	c.reading.Unlock()
+	decoded, err := c.readAll(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -96,6 +97,9 @@ func (c *CommitLog) readWithValues(ctx context.Context) (_ []properties.Commit, 
 		}
 		commit.Rows, commit.Others = splitChanges(changes)
 		list, printed = append(list, commit), append(printed, changes)
+	}
+	if c.Route != nil {
+		return list, printed, c.attributeRowsOfRoute(ctx, decoded, list, printed)
 	}
 	return list, printed, c.attributeRows(ctx, list, printed)
 }

@@ -25,6 +25,8 @@ type Operations struct {
 	learned  history.Learned
 	// ChangesOrders is true if the scenario calls operations on orders that exist.
 	ChangesOrders bool
+	// MayAnswerWithoutCommit means that the answer to a failed creation may look like any other.
+	MayAnswerWithoutCommit bool
 
 	mu           sync.Mutex
 	calls        []*operationCall
@@ -110,7 +112,7 @@ func (o *Operations) BeginCreation(order, name string, hasRival bool) *history.O
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	c := o.add(order, cmp.Or(name, manifest.OperationPlace), order)
-	c.MustCommit = !hasRival
+	c.MustCommit = !hasRival && !o.MayAnswerWithoutCommit
 	return new(c.Operation)
 }
 

@@ -237,7 +237,7 @@ func (r *Reader) readAllLedgers(ctx context.Context) error {
 		return err
 	}
 	// The state comes after the backlog, so that it includes what the consumers did with each message that has left it.
-	for _, read := range []func(context.Context) error{r.readCommittedOrders, r.readGivenUpOrders, r.readEvents, r.readAppliedEffects, r.readBacklog, r.readState} {
+	for _, read := range []func(context.Context) error{r.prepareReadingOfRoute, r.readCommittedOrders, r.readGivenUpOrders, r.readEvents, r.readAppliedEffects, r.readBacklog, r.readState} {
 		if err := read(ctx); err != nil {
 			return err
 		}
@@ -278,6 +278,9 @@ func (r *Reader) CommittedRows(ctx context.Context) (Rows, error) {
 }
 
 func (r *Reader) queryCommittedRows(ctx context.Context) (Rows, error) {
+	if r.Commits != nil && r.Commits.Route != nil {
+		return r.committedCallsOfRoute(ctx)
+	}
 	rows, err := r.queryOrders(ctx, r.CommittedQuery)
 	for _, sql := range r.Operations.creationQueries() {
 		more, moreErr := r.queryOrders(ctx, sql)

@@ -15,6 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/payload"
 	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // Destination is an entry under the manifest's key destinations, with its server.
@@ -54,6 +55,18 @@ func (l *Launcher) startDestinations(ctx context.Context) error {
 		})
 	}
 	return nil
+}
+
+// For returns a launcher for a target that has the same processes and servers, and owes its destinations something else.
+func (l *Launcher) For(t targets.Target) *Launcher {
+	other := *l
+	other.Target, other.Destinations = t, nil
+	for _, d := range l.Destinations {
+		own, name := *d, d.Server.DestinationName()
+		own.Callers, own.getsEvents = manifest.CallersOf(t.Manifest, name), manifest.GetsEvents(t.Manifest, name)
+		other.Destinations = append(other.Destinations, &own)
+	}
+	return &other
 }
 
 // TestedDestinations returns the further destinations at which events are due.

@@ -21,6 +21,9 @@ func ReasonsNotToPass(f *facts.Facts) []string {
 		list.add(furtherDestinationReasons(at)...)
 	}
 	list.add(f.Log.WhyIncomplete(), whyPoisonWasNotRefused(f), history.WhyElapseWasPartial(f.History.Events))
+	if len(f.Trial.Faults) == 0 && f.Trial.Route != "" {
+		return append(list, unrepeatedRouteReasons(f)...)
+	}
 	if len(f.Trial.Faults) == 0 {
 		return slices.Concat(list, emptyLedgerReasons(f), missingOrderReasons(f), skippedOperationReasons(f), failedControlReasons(f), unobservedLinkReasons(f), bypassedProxyReasons(f))
 	}
@@ -30,6 +33,22 @@ func ReasonsNotToPass(f *facts.Facts) []string {
 	if f.Restarts.DescribeDatabaseLoss() != "" && f.Orders.HasDisappearedRows {
 		list.add("orders that had committed are gone, and PostgreSQL lost data in its crash")
 	}
+	return append(list, unfinishedWorkReasons(f)...)
+}
+
+// unrepeatedRouteReasons says what a route's trial without faults lacks. The proxies have shown all that the route owes, and no
+// query or rule of the user can be wrong. A process or a destination may have no part in the route.
+func unrepeatedRouteReasons(f *facts.Facts) (list reasons) {
+	for _, call := range f.History.Calls {
+		switch order := call.Call.Order; {
+		case f.History.IsProbeOrder(order):
+		case !f.Orders.IsCommitted(order):
+			list.add("the request " + order + " did not commit the change that decides" + firstAppErrorClause(f))
+		case f.Trial.OrderTable != "" && len(call.Call.Operation.NotDue) > 0:
+			list.add("the request " + order + " did not commit the change from which " + call.Call.Operation.NotDue[0] + " is due")
+		}
+	}
+	list.add(f.Traffic.WhyUnreadable("", ""))
 	return append(list, unfinishedWorkReasons(f)...)
 }
 

@@ -99,6 +99,8 @@ func describeFault(f *history.Fault) string {
 
 func describeProbe(p *history.Probe) string {
 	switch {
+	case history.IsOnlyWait(p):
+		return "the harness waited once more, because the request cannot be repeated"
 	case p.Kind == history.ProbeOrder:
 		return "probe: the harness places one more order, " + p.Order
 	case p.Kind == history.ProbeRestart:

@@ -103,6 +103,8 @@ func (r *Finding) judgeRefusedGhost(f *facts.Facts, order string) {
 // rowDeleted means that nothing is wrong: the harness saw the commit, and this target deletes rows.
 func whyNotGhost(f *facts.Facts, order string) (why string, rowDeleted bool) {
 	switch unreadable := f.Traffic.WhyUnreadable(faults.App, faults.Postgres); {
+	case f.Trial.Route != "": // the ledger itself comes from the log
+		return "", false
 	case f.Commits.WroteOrderRow(order):
 		return "the log of " + f.Database.Noun + " shows a row of it in " + f.Trial.OrderTable + ", which the committed query does not return", f.Commits.MayHaveRemovedOrderRow(order)
 	case unreadable != "":

@@ -75,7 +75,7 @@ func whyOrderMayHaveCommitted(f *facts.Facts, order string) string {
 	switch {
 	case f.History.ChangesOrder(order) && f.History.LatestReading(history.LedgerCommits).Unread != "":
 		return "the log of " + f.Database.Noun + " could not be read"
-	case f.History.ChangesOrder(order) && !f.Operations.ChangedTableOfQuery(order):
+	case f.History.ChangesOrder(order) && !f.Operations.ChangedTableOfQuery(order), f.Trial.Route != "":
 		return ""
 	case f.Commits.WroteOrderRow(order) && f.Commits.MayHaveRemovedOrderRow(order):
 		return "the log of " + f.Database.Noun + " shows that it was committed, and its row may have been removed since"

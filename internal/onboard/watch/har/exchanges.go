@@ -12,6 +12,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 )
 
 // Exchange is a request that init has passed on to the service, with its answer.
@@ -86,4 +87,15 @@ func (x Exchange) plainBody() []byte {
 		return x.Body
 	}
 	return plain
+}
+
+// AddSecretsTo has a request's secrets masked before the service's log or the command's output can repeat them.
+func (x Exchange) AddSecretsTo(known *secret.Set) {
+	const maxSearchedBytes = 64 << 10
+	for _, text := range []string{x.URI, string(x.Body[:min(len(x.Body), maxSearchedBytes)])} {
+		known.AddSpans(text, secret.InText(text))
+	}
+	for name := range x.Header {
+		known.AddSpans(x.Header.Get(name), secret.InHeader(name, x.Header.Get(name)))
+	}
 }

@@ -1,0 +1,153 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
+	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
+	"github.com/outboxtest/outboxtest/internal/onboard/routes"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
+	"github.com/outboxtest/outboxtest/internal/trial"
+)
+
+// recordingSuffix takes the place of the manifest's extension in the name of its stored recording.
+const recordingSuffix = ".requests.json"
+
+// findRoutesOfRecording reports whether the recording has a route that can be judged. The draft then has those routes, and no order.
+func (c *initCommand) findRoutesOfRecording(ctx context.Context, s *session.Session, path string) (bool, error) {
+	if len(c.recordOptions.Command) > 0 {
+		requests, err := c.requestsOfCommand(filepath.Dir(path))
+		if err != nil {
+			return false, err
+		}
+		return c.findRoutes(ctx, s, requests)
+	}
+	file := strings.TrimSuffix(path, filepath.Ext(path)) + recordingSuffix
+	if err := c.saveRecording(file); err != nil {
+		return false, exit.BadInput("store the recording: %v", err)
+	}
+	return c.findRoutes(ctx, s, manifest.Requests{File: filepath.Base(file)})
+}
+
+func (c *initCommand) requestsOfCommand(manifestDir string) (manifest.Requests, error) {
+	requests := manifest.Requests{Port: c.recorder.OfferedPort()}
+	for _, word := range c.recordOptions.Command {
+		requests.Run = append(requests.Run, manifest.Escape(word))
+	}
+	from, fromErr := filepath.Abs(manifestDir)
+	here, hereErr := os.Getwd()
+	dir, err := filepath.Rel(from, here)
+	if dir != "." {
+		requests.Dir = filepath.ToSlash(dir)
+	}
+	return requests, errors.Join(fromErr, hereErr, err)
+}
+
+func (c *initCommand) saveRecording(file string) error {
+	dir := filepath.Dir(file)
+	stored, err := secret.ReadStore(os.DirFS(dir))
+	if err != nil {
+		return err
+	}
+	data := har.Store(c.recorder.Exchanges(), c.service.Secrets, stored.Put)
+	if len(secret.References(string(data))) > 0 {
+		if err := saveSecrets(dir, stored); err != nil {
+			return err
+		}
+		c.linePrinter.printLabeledLine("secrets", "those of the recording are in %s; in CI, set each of its lines as an environment variable", filepath.Join(dir, secret.File))
+	}
+	if err := atomicfile.WriteBytes(file, data); err != nil {
+		return err
+	}
+	c.linePrinter.printLabeledLine("wrote", "%s; commit it with the manifest", file)
+	return nil
+}
+
+// findRoutes gives the draft the keys requests and routes, if one of the requests has a route that can be judged.
+func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, requests manifest.Requests) (bool, error) {
+	target, canHaveRoutes, err := c.service.TargetWith(requests)
+	if !canHaveRoutes {
+		return false, err
+	}
+	c.linePrinter.printLabeledLine("routes", "sending each kind of request again from the state before it, to see what it owes")
+	found, err := routes.Learn(ctx, s, target, c.onProgress)
+	c.app.progressMeter.ClearStatusLine()
+	if failure, isOfTarget := errors.AsType[*trial.TargetError](err); isOfTarget {
+		c.linePrinter.printLabeledLine("not judged", "%v", failure)
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	if c.printRoutes(found); len(found.Judged) == 0 {
+		return false, nil
+	}
+	c.service.TakeRoutes(requests, routes.Entries(found))
+	s.KeepRoutes(found)
+	return true, nil
+}
+
+func (c *initCommand) printRoutes(found sweep.Routes) {
+	for _, r := range found.Judged {
+		c.linePrinter.printLabeledLine("route", "%s owes %s", r.Name, strings.Join(r.Entry().Owes, ", "))
+	}
+	for _, u := range found.Unjudged {
+		c.linePrinter.printLabeledLine("not judged", "%s: %s", u.Name, u.Why)
+	}
+	if len(found.Silent) > 0 {
+		c.linePrinter.printLabeledLine("no output", "%s", strings.Join(found.Silent, ", "))
+	}
+	for _, note := range found.Notes {
+		c.linePrinter.printLabeledLine("note", "%s", note)
+	}
+}
+
+// findUpdatesOfRoutes adds the new routes and outputs. What a route has lost stays, because that may be a bug.
+func findUpdatesOfRoutes(ctx context.Context, s *session.Session, target manifest.Target) ([]watch.Update, error) {
+	listed := target.Routes
+	target.Routes = nil
+	found, err := routes.Learn(ctx, s, target, nil)
+	merged, hasGrown := routes.Merge(listed, routes.Entries(found))
+	if err != nil || !hasGrown {
+		return nil, err
+	}
+	return []watch.Update{{Key: watch.RoutesKey, Old: routesAsLists(listed), New: routesAsLists(merged)}}, nil
+}
+
+func routesAsLists(entries map[string]manifest.Route) map[string]map[string][]string {
+	all := map[string]map[string][]string{}
+	for name, entry := range entries {
+		all[name] = map[string][]string{"decides": entry.Decides, "owes": entry.Owes}
+		maps.DeleteFunc(all[name], func(_ string, list []string) bool { return list == nil })
+	}
+	return all
+}
+
+// completeOrders asks for the keys that the orders lack, and tries the requests that have nothing to do with them as routes.
+func (c *initCommand) completeOrders(ctx context.Context, s *session.Session, found *watch.Findings) error {
+	err := c.askForMissing(ctx, watch.Committed, watch.EventOrder, watch.EventID)
+	if unrelated := found.Operations.Unrelated; err == nil && len(unrelated) > 0 && len(c.service.Finish()) == 0 {
+		_, err = c.findRoutes(ctx, s, manifest.Requests{Send: unrelated})
+	}
+	return err
+}
+
+func findUpdates(ctx context.Context, s *session.Session, target manifest.Target) (updates []watch.Update, err error) {
+	if !manifest.HasOnlyRoutes(target.Manifest) {
+		updates, err = watch.FindUpdates(ctx, s, target)
+	}
+	if err != nil || target.Requests == nil {
+		return updates, err
+	}
+	ofRoutes, err := findUpdatesOfRoutes(ctx, s, target)
+	return append(updates, ofRoutes...), err
+}

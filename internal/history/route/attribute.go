@@ -1,0 +1,152 @@
+package route
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+)
+
+// Attribution says which call each row of a trial belongs to, and so what each call owes.
+type Attribution struct {
+	// CallByCommit has the call for which the app made each commit, and CallByRow the call that each of its rows belongs to.
+	// Either may be empty.
+	CallByCommit []string
+	CallByRow    [][]string
+	// CallByName has the values by which the outputs of a repeated route name their calls.
+	CallByName map[string]string
+
+	route       *Route
+	calls       []Call
+	isCommitted map[string]bool
+	rowCounts   map[rowsOfCall]int
+	// callByIdentity has the call that each new row belongs to, and callByKey the long keys of those rows.
+	callByIdentity, callByKey map[string]string
+}
+
+type rowsOfCall struct {
+	token  string
+	change Change
+	states string
+}
+
+// Attribute follows the commits of a trial. The calls are in the order in which they were sent. An instance has one at a time.
+func (r *Route) Attribute(calls []Call, commits []Commit) *Attribution {
+	a := &Attribution{
+		route: r, calls: calls, CallByName: map[string]string{}, isCommitted: map[string]bool{}, rowCounts: map[rowsOfCall]int{},
+		callByIdentity: map[string]string{}, callByKey: map[string]string{},
+	}
+	for _, c := range commits {
+		a.addCommit(c)
+	}
+	return a
+}
+
+// lastCallBefore returns the last call that the committing instance had got, or the zero value.
+func (a *Attribution) lastCallBefore(c Commit) Call {
+	sent := sort.Search(len(a.calls), func(i int) bool { return a.calls[i].SentAt > c.At })
+	for _, call := range slices.Backward(a.calls[:sent]) {
+		if c.Instance == call.Instance || c.Instance == "" || !a.route.IsRepeated {
+			return call
+		}
+	}
+	return Call{}
+}
+
+func (a *Attribution) addCommit(c Commit) {
+	call, owner, tokens := a.lastCallBefore(c), "", make([]string, len(c.Changes))
+	decides := slices.ContainsFunc(c.Changes, func(row outboxrow.Change) bool { return changeOf(row) == a.route.First })
+	isOfRequest := c.mayBeOfApp() && (call.isOpenAt(c.At) || decides)
+	for i, row := range c.Changes {
+		tokens[i] = a.callOf(row, call, isOfRequest)
+		if tokens[i] == "" {
+			continue
+		}
+		if a.addNames(row, tokens[i]); c.mayBeOfApp() {
+			a.rowCounts[rowsOfCall{tokens[i], changeOf(row), statesOf(row)}]++
+			a.isCommitted[tokens[i]] = a.isCommitted[tokens[i]] || changeOf(row) == a.route.First
+		}
+		if isOfRequest && tokens[i] == call.Token && !a.route.isMark(row) {
+			owner = call.Token
+		}
+	}
+	a.CallByCommit, a.CallByRow = append(a.CallByCommit, owner), append(a.CallByRow, tokens)
+}
+
+func (r *Route) isMark(row outboxrow.Change) bool {
+	return !row.Adds() && slices.Contains(r.Outbox, row.Table)
+}
+
+// callOf goes by the row's identity, then by its names, and last by the call that was open.
+func (a *Attribution) callOf(row outboxrow.Change, last Call, isOfRequest bool) string {
+	r, known := a.route, a.callByIdentity[row.Identity()]
+	isUsual := slices.Contains(r.Changes, changeOf(row)) || r.isDecisive(changeOf(row))
+	switch {
+	case known != "" && !row.Adds(), r.isMark(row):
+		return known
+	case isOfRequest && changeOf(row) == r.First:
+		return last.Token
+	case isOfRequest && (isUsual || slices.Contains(r.Outbox, row.Table)), isUsual && !r.IsRepeated:
+		return cmp.Or(a.callNamedIn(row, last.Token), last.Token)
+	}
+	return a.callNamedIn(row, last.Token)
+}
+
+func (r *Route) isDecisive(c Change) bool {
+	return slices.ContainsFunc(r.Outputs, func(o Output) bool {
+		return slices.ContainsFunc(o.Due, func(d Decision) bool { return d.Change == c })
+	})
+}
+
+// callNamedIn returns the call whose deciding row or outbox row this row refers to, or "".
+func (a *Attribution) callNamedIn(row outboxrow.Change, preferred string) (token string) {
+	for _, c := range row.Row {
+		if named := a.callByKey[c.Value]; token == "" || named == preferred && named != "" {
+			token = named
+		}
+	}
+	return token
+}
+
+func (a *Attribution) addNames(row outboxrow.Change, token string) {
+	if !row.Adds() {
+		return
+	}
+	if id := row.Identity(); id != "" {
+		a.callByIdentity[id] = token
+	}
+	isCentral := row.Table == a.route.First.Table || slices.Contains(a.route.Outbox, row.Table)
+	for _, c := range row.Row {
+		if isCentral && slices.Equal(row.Definition.Key, []string{c.Name}) && hasGeneratedPart(c.Value) {
+			a.callByKey[c.Value] = token
+		}
+		for _, o := range a.route.Outputs {
+			if o.Name.Table == row.Table && o.Name.Column == c.Name {
+				a.CallByName[o.Name.of(c.Value)] = token
+			}
+		}
+	}
+}
+
+// IsCommitted reports whether the call may have outputs. One that commits nothing always may.
+func (a *Attribution) IsCommitted(token string) bool {
+	return a.isCommitted[token] || a.route.First == Change{}
+}
+
+// NotDue returns the type of each message that a committed call does not owe, because it has not got that far. The argument
+// hasOutput says whether any of its messages has arrived.
+func (a *Attribution) NotDue(token string, hasOutput bool) (types []string) {
+	for _, o := range a.route.Outputs {
+		for _, d := range o.Due {
+			isDue := a.rowCounts[rowsOfCall{token, d.Change, d.States}] >= d.Rows
+			if d == (Decision{}) {
+				isDue = hasOutput && !o.IsDirect
+			}
+			if !isDue {
+				types = append(types, o.Type)
+			}
+		}
+	}
+	return types
+}

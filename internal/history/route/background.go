@@ -1,0 +1,190 @@
+package route
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+)
+
+// These limits say how long a lesson waits for more, on the service's clock.
+const (
+	// minRestTime is longer than the usual poll intervals of five and ten seconds.
+	minRestTime = 12 * time.Second
+	// longestUsualDelay covers a job that runs once a minute. A later output counts only in a service that has no earlier one.
+	longestUsualDelay = 65 * time.Second
+)
+
+// Background is what one pass through all requests, and the idle time after it, show about the service as a whole.
+type Background struct {
+	// Changes has what the service commits while it is idle, or for most reads.
+	Changes map[Change]bool
+	// RestTime is how long the service must do nothing before a request has had all its outputs.
+	RestTime time.Duration
+	// isOfRequests has each type of message. It is false for those that idle time brings.
+	isOfRequests map[string]bool
+}
+
+// followsRequests is false for a type that the pass has not seen either, because a rare timer may have sent it.
+func (b Background) followsRequests(eventType string) bool { return b.isOfRequests[eventType] }
+
+// Types returns the types of the messages that have followed the requests.
+func (b Background) Types() []string {
+	return lists.Keep(slices.Sorted(maps.Keys(b.isOfRequests)), b.followsRequests)
+}
+
+// Pass is what a service has done during all requests, and in the idle time until End.
+type Pass struct {
+	Activity
+	Requests []PlayedRequest
+	End      time.Duration
+}
+
+// PlayedRequest is one request of a pass that has worked.
+type PlayedRequest struct {
+	Call
+	Name   string
+	IsRead bool
+}
+
+// LearnBackground needs at least one request.
+func LearnBackground(p Pass) Background {
+	b := Background{Changes: p.changesOfReads(), isOfRequests: map[string]bool{}}
+	timesByChange, timesByType := map[Change][]time.Duration{}, map[string][]time.Duration{}
+	for _, c := range p.Commits {
+		for _, row := range c.Changes {
+			timesByChange[changeOf(row)] = append(timesByChange[changeOf(row)], c.At)
+		}
+	}
+	for change, times := range timesByChange {
+		b.Changes[change] = b.Changes[change] || p.recursInIdleTime(times)
+	}
+	for _, e := range eventsIn(p.Sent...) {
+		if e.At >= p.Requests[0].SentAt && !e.isCallOfConsumer() {
+			timesByType[e.eventType] = append(timesByType[e.eventType], e.At)
+		}
+	}
+	var delays []time.Duration
+	for eventType, times := range timesByType {
+		if b.isOfRequests[eventType] = !p.recursInIdleTime(times); b.isOfRequests[eventType] {
+			delays = append(delays, times[0]-p.idleSince())
+		}
+	}
+	b.RestTime = restTimeFor(append(delays, p.delaysInOutbox()...))
+	return b
+}
+
+func (p Pass) idleSince() time.Duration { return p.Requests[len(p.Requests)-1].AnsweredAt }
+
+// recursInIdleTime tells a timer from a relay that catches up, which soon comes to an end.
+func (p Pass) recursInIdleTime(times []time.Duration) bool {
+	idle := lists.Keep(times, func(at time.Duration) bool { return at > p.idleSince() })
+	return len(idle) > 1 && idle[len(idle)-1]-idle[0] > (p.End-p.idleSince())/3
+}
+
+// changesOfReads returns what most kinds of read commit, such as a session's expiry or a rate limit.
+func (p Pass) changesOfReads() map[Change]bool {
+	var reads []string
+	readsByChange, isUsual := map[Change][]string{}, map[Change]bool{}
+	for _, r := range lists.Keep(p.Requests, func(r PlayedRequest) bool { return r.IsRead }) {
+		reads = appendOnce(reads, r.Name)
+		for _, row := range p.rowsOf(r.Call) {
+			readsByChange[changeOf(row)] = appendOnce(readsByChange[changeOf(row)], r.Name)
+		}
+	}
+	for change, names := range readsByChange {
+		isUsual[change] = len(names) > 1 && 2*len(names) > len(reads)
+	}
+	return isUsual
+}
+
+// rowsOf returns what the app has committed while a call was open.
+func (a Activity) rowsOf(call Call) (rows []outboxrow.Change) {
+	for _, c := range a.Commits {
+		if c.mayBeOfApp() && call.isOpenAt(c.At) {
+			rows = append(rows, c.Changes...)
+		}
+	}
+	return rows
+}
+
+// delaysInOutbox returns how long each row has waited for its relay.
+func (p Pass) delaysInOutbox() (delays []time.Duration) {
+	addedAt := map[string]time.Duration{}
+	for _, c := range p.Commits {
+		for _, row := range lists.Keep(c.Changes, mayHoldOutputs) {
+			if since, isWaiting := addedAt[row.Identity()]; row.Adds() {
+				addedAt[row.Identity()] = c.At
+			} else if isWaiting {
+				delays = append(delays, c.At-since)
+				delete(addedAt, row.Identity())
+			}
+		}
+	}
+	return delays
+}
+
+func restTimeFor(delays []time.Duration) time.Duration {
+	if usual := lists.Keep(delays, func(d time.Duration) bool { return d <= longestUsualDelay }); len(usual) > 0 {
+		delays = usual
+	}
+	longest := slices.Max(append(delays, 0))
+	if longest > minRestTime { // the pass may have met a timer of a minute late in its period
+		return max(longestUsualDelay, longest+longest/4)
+	}
+	return max(minRestTime, 2*longest)
+}
+
+// CountWork returns a number that grows with all that a request may have caused.
+func (b Background) CountWork(a Activity) (count int) {
+	for _, c := range a.Commits {
+		count += len(lists.Keep(c.Changes, func(row outboxrow.Change) bool { return !b.Changes[changeOf(row)] }))
+	}
+	return count + len(lists.Keep(eventsIn(a.Sent...), func(e event) bool { return b.followsRequests(e.eventType) }))
+}
+
+// FootprintOf returns the same text for two calls that have done the same before their answers. It leaves out the marks of a relay.
+func (b Background) FootprintOf(call Call, a Activity) string {
+	var parts []string
+	for _, row := range a.rowsOf(call) {
+		if isMark := !row.Adds() && isNamedAsOutbox(row); !isMark && !b.Changes[changeOf(row)] {
+			parts = appendOnce(parts, changeOf(row).String()+" "+statesOf(row)+typesOf(row))
+		}
+	}
+	if len(parts) == 0 && slices.ContainsFunc(a.Sent, func(m Message) bool { return m.Program == faults.App && call.isOpenAt(m.At) }) {
+		return "a message"
+	}
+	slices.Sort(parts)
+	return strings.Join(parts, ", ")
+}
+
+func typesOf(row outboxrow.Change) (types string) {
+	for _, c := range row.Row {
+		if mayHoldOutputs(row) && typeColumnPattern.MatchName(c.Name) && typeValuePattern.MatchString(c.Value) {
+			types += " " + withoutIDs(c.Value)
+		}
+	}
+	return types
+}
+
+// MayAwaitRelay reports whether nothing has been sent, or a row of an outbox has not been touched.
+func (a Activity) MayAwaitRelay() bool {
+	isWaiting := map[string]bool{}
+	for _, c := range a.Commits {
+		for _, row := range lists.Keep(c.Changes, isNamedAsOutbox) {
+			isWaiting[row.Identity()] = row.Adds()
+		}
+	}
+	// A relay with a cursor touches no row, but it has sent them all.
+	waiting := lists.Keep(slices.Collect(maps.Values(isWaiting)), func(is bool) bool { return is })
+	return len(a.Sent) == 0 || len(waiting) > 0 && len(eventsIn(a.Sent...)) < len(isWaiting)
+}
+
+// HasSent reports whether a message has the type.
+func (a Activity) HasSent(eventType string) bool {
+	return slices.ContainsFunc(eventsIn(a.Sent...), func(e event) bool { return e.eventType == eventType })
+}

@@ -1,0 +1,158 @@
+package route
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+)
+
+// This file finds the change from which an output is due. A choice that is too early would call an output lost that nobody owed,
+// so in doubt it takes the later one. For a ghost it is the other way round.
+
+// write is a row that the app has committed for the request.
+type write struct {
+	outboxrow.Change
+	// position counts the writes, and commit the transactions.
+	position, commit int
+	at               time.Duration
+	// isIncidental means that reads or idle time make such changes too, or that only times have changed.
+	isIncidental bool
+	// isTakenUp means that a later transaction has changed or deleted the row.
+	isTakenUp bool
+}
+
+// decider holds the writes of one request.
+type decider struct {
+	writes []write
+	// stated is the manifest's key decides.
+	stated []string
+	outbox []string
+	// isTaken has the positions of the outbox rows that have their message.
+	isTaken map[int]bool
+}
+
+// writesOf returns what the app has committed until its answer. If that is nothing of weight, it may commit after its answer.
+func writesOf(l Lesson) []write {
+	versions, lastCommitOf := map[string]outboxrow.Row{}, map[string]int{}
+	for _, row := range l.EarlierRows {
+		versions[row.Identity()] = row.Row
+	}
+	var all []write
+	for i, c := range l.Commits {
+		for _, row := range c.Changes {
+			id := row.Identity()
+			isSame := row.Kind == outboxrow.Update && id != "" && differsOnlyInTimes(versions[id], row.Row)
+			if versions[id], lastCommitOf[id] = row.Row, i; c.mayBeOfApp() {
+				all = append(all, write{Change: row, position: len(all), commit: i, at: c.At, isIncidental: isSame || l.Background.Changes[changeOf(row)]})
+			}
+		}
+	}
+	for i, w := range all {
+		all[i].isTakenUp = w.Identity() != "" && lastCommitOf[w.Identity()] > w.commit
+	}
+	end := l.Calls[0].AnsweredAt
+	if i := slices.IndexFunc(all, func(w write) bool { return !w.isIncidental }); i >= 0 {
+		end = max(end, all[i].at)
+	}
+	return lists.Keep(all, func(w write) bool { return w.at <= end })
+}
+
+// outboxRowOf returns the row in which the event has waited, or nil.
+func (d *decider) outboxRowOf(e event) *write {
+	rows := lists.Keep(d.writes, func(w write) bool {
+		isOutbox := isNamedAsOutbox(w.Change) || mayHoldOutputs(w.Change) && w.isTakenUp
+		return w.Adds() && w.at <= e.At && isOutbox
+	})
+	if len(rows) == 0 {
+		return nil
+	}
+	shared := map[int]int{}
+	for _, w := range rows {
+		shared[w.position] = e.countShared(w.Change)
+	}
+	best := slices.MinFunc(rows, func(a, b write) int {
+		return cmp.Or(
+			lists.TrueFirst(isNamedAsOutbox(a.Change), isNamedAsOutbox(b.Change)), shared[b.position]-shared[a.position],
+			lists.TrueFirst(!d.isTaken[a.position], !d.isTaken[b.position]), b.position-a.position)
+	})
+	d.isTaken[best.position], d.outbox = true, appendOnce(d.outbox, best.Table)
+	return &best
+}
+
+// candidates returns the writes that may decide.
+func (d *decider) candidates() []write {
+	if len(d.stated) > 0 {
+		return lists.Keep(d.writes, func(w write) bool { return slices.Contains(d.stated, changeOf(w.Change).String()) })
+	}
+	return lists.Keep(d.writes, func(w write) bool {
+		return !w.isIncidental && !slices.Contains(d.outbox, w.Table) && !isNamedAsOutbox(w.Change)
+	})
+}
+
+// decideByRow returns the write that decides for an event with an outbox row.
+func (d *decider) decideByRow(e event, row write) write {
+	candidates := d.candidates()
+	if together := lists.Keep(candidates, func(w write) bool { return w.commit == row.commit }); len(together) > 0 {
+		return likeliestIn(together, e)
+	}
+	if len(d.stated) == 0 {
+		// A table of messages or tasks may be what the service is about, unless its rows have a payload.
+		isOnlyOutbox := isNamedAsOutbox(row.Change) || row.Row.HasDocument()
+		stored := eventOfRow(row.Change)
+		candidates = lists.Keep(candidates, func(w write) bool { return isOnlyOutbox && (e.hasKeyOf(w.Change) || stored.hasKeyOf(w.Change)) })
+	}
+	if len(candidates) == 0 {
+		return row
+	}
+	return likeliestIn(nearestCommit(candidates, row.at), e)
+}
+
+// decideByTime is for an event without an outbox row. The result first is the earliest write that may justify it.
+func (d *decider) decideByTime(e event, isDirect bool) (due, first write, isFound bool) {
+	candidates := d.candidates()
+	if len(candidates) == 0 {
+		return write{}, write{}, false
+	}
+	// Any row may have set off a worker, so only what the request sends itself is narrowed by names.
+	if named := lists.Keep(candidates, func(w write) bool { return e.countShared(w.Change) > 0 }); isDirect && len(named) > 0 {
+		candidates = named
+	}
+	due = likeliestIn(nearestCommit(candidates, e.At), e)
+	if candidates[0].commit == due.commit {
+		return due, due, true
+	}
+	return due, candidates[0], true
+}
+
+// nearestCommit returns the writes of the last commit until that time, or else of the first one.
+func nearestCommit(writes []write, until time.Duration) []write {
+	commit := writes[0].commit
+	for _, w := range writes {
+		if w.at <= until {
+			commit = w.commit
+		}
+	}
+	return lists.Keep(writes, func(w write) bool { return w.commit == commit })
+}
+
+// likeliestIn chooses the write that stands for a transaction.
+func likeliestIn(commit []write, e event) write {
+	isNamed := func(w write) bool { return e.hasKeyOf(w.Change) }
+	if named := lists.Keep(commit, isNamed); len(named) > 0 {
+		commit = named
+	}
+	return commit[max(0, slices.IndexFunc(commit, func(w write) bool { return w.Adds() }))]
+}
+
+func (d *decider) decisionAt(w write) Decision {
+	decision := Decision{Change: changeOf(w.Change), States: statesOf(w.Change)}
+	for _, earlier := range d.writes[:w.position+1] {
+		if changeOf(earlier.Change) == decision.Change && statesOf(earlier.Change) == decision.States {
+			decision.Rows++
+		}
+	}
+	return decision
+}

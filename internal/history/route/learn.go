@@ -1,0 +1,215 @@
+package route
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
+)
+
+// Activity is what a service has done. Each list is in the order of time.
+type Activity struct {
+	Commits         []Commit
+	Sent, Delivered []Message
+	// CallsByProgram holds the requests and mails of each consumer.
+	CallsByProgram map[faults.Role][]footprint.Call
+}
+
+// Lesson is what has followed from a request without a fault, in a service that was at rest. Each table should have ids of its own.
+type Lesson struct {
+	Activity
+	Calls []Call
+	// EarlierRows are the changes of the earlier requests. The log of a database lacks the old version of a row.
+	EarlierRows []outboxrow.Change
+	Background  Background
+}
+
+// Learn returns what the lesson's only call owes. The argument decides is the manifest's key, and may be empty.
+func Learn(l Lesson, decides []string) (*Route, error) {
+	r, d := &Route{}, &decider{writes: writesOf(l), stated: decides, isTaken: map[int]bool{}}
+	if len(decides) > 0 && len(d.candidates()) == 0 {
+		return nil, fmt.Errorf("it no longer commits %s, so correct its key decides", decides[0])
+	}
+	events := r.addOutputs(l.ownEvents(d.writes), d.writes)
+	rows := make([]*write, len(events))
+	for i, e := range events { // the candidates depend on all of these
+		rows[i] = d.outboxRowOf(e)
+	}
+	var firsts []write
+	for i, e := range events {
+		firsts = append(firsts, r.addDecision(d, e, rows[i], l.Calls[0])...)
+	}
+	if len(firsts) == 0 { // the manifest may list an output that is gone
+		firsts = d.candidates()
+	}
+	if len(firsts) > 0 {
+		r.First = changeOf(slices.MinFunc(firsts, func(a, b write) int { return a.position - b.position }).Change)
+	}
+	r.Outputs = lists.Keep(r.Outputs, func(o Output) bool { return len(o.Due) > 0 })
+	r.Outbox, r.Changes = d.outbox, l.ownChanges()
+	r.useStoredIDs(events, rows)
+	r.learnEffects(l)
+	return r, nil
+}
+
+// ownEvents leaves out what the service sends by itself.
+func (l Lesson) ownEvents(writes []write) []event {
+	return lists.Keep(eventsIn(l.Sent...), func(e event) bool {
+		isNamed := slices.ContainsFunc(writes, func(w write) bool { return w.Adds() && !w.isIncidental && e.hasKeyOf(w.Change) })
+		return !e.isCallOfConsumer() && (isNamed || l.Background.followsRequests(e.eventType))
+	})
+}
+
+func (l Lesson) ownChanges() (changes []Change) {
+	for _, c := range l.Commits {
+		for _, row := range c.Changes {
+			if !l.Background.Changes[changeOf(row)] {
+				changes = appendOnce(changes, changeOf(row))
+			}
+		}
+	}
+	return changes
+}
+
+// addOutputs adds an output for each type, and returns the events without their duplicates.
+func (r *Route) addOutputs(events []event, writes []write) []event {
+	isStored, isSeen := map[string]bool{}, map[string]bool{}
+	for _, w := range writes {
+		for _, value := range append(keysOf(w.Change), valuesOf(w.Change)...) {
+			isStored[value] = true
+		}
+	}
+	return lists.Keep(events, func(e event) bool {
+		if r.outputOf(e.eventType) == nil {
+			alike := lists.Keep(events, func(other event) bool { return other.eventType == e.eventType })
+			r.Outputs = append(r.Outputs, Output{Destination: e.Destination.Name, Type: e.eventType, Sender: e.Program, IDFields: idFieldsOf(alike, isStored)})
+		}
+		fields, _ := r.read(e, "")
+		isNew := !isSeen[fields.ID]
+		isSeen[fields.ID] = true
+		return isNew
+	})
+}
+
+// attemptNamePattern matches a field that describes one attempt to send, and not the event.
+var attemptNamePattern = lazyregexp.New(`(?i)attempt|retr(y|ies)|trace|span|signature|^date$|length$|boundary|content-type|_tag$`)
+
+// idFieldsOf returns few fields that tell the events apart. It prefers those that a duplicate is sure to repeat.
+func idFieldsOf(events []event, isStored map[string]bool) (rules []string) {
+	fields := lists.Keep(events[0].fields, func(f fieldrule.Field) bool { return !attemptNamePattern.MatchName(f.Name) })
+	slices.SortStableFunc(fields, func(a, b fieldrule.Field) int {
+		return cmp.Or(lists.TrueFirst(isStored[a.Value], isStored[b.Value]), lists.TrueFirst(!hasGeneratedPart(a.Value), !hasGeneratedPart(b.Value)), len(a.Value)-len(b.Value))
+	})
+	count := 1
+	for _, f := range fields {
+		if count == len(events) {
+			break
+		}
+		with, distinct := append(slices.Clone(rules), f.Rule), map[string]bool{}
+		for _, e := range events {
+			distinct[digestOf(e.valuesAt(with))] = true
+		}
+		if len(distinct) > count {
+			rules, count = with, len(distinct)
+		}
+	}
+	return rules
+}
+
+// addDecision makes the event due. It returns the earliest write that may justify the event, if there is one.
+func (r *Route) addDecision(d *decider, e event, row *write, call Call) []write {
+	o := r.outputOf(e.eventType)
+	if row != nil {
+		due := d.decideByRow(e, *row)
+		o.Due = append(o.Due, d.decisionAt(due))
+		return []write{due}
+	}
+	o.IsDirect = e.Program == faults.App && call.isOpenAt(e.At)
+	due, first, isFound := d.decideByTime(e, o.IsDirect)
+	mayBeLookup := o.IsDirect && e.Destination.takesCalls() && !e.hasTypeField
+	switch {
+	case !isFound:
+		o.Due = append(o.Due, Decision{})
+		return nil
+	case mayBeLookup && due.at > e.At:
+		r.LeftOut = appendOnce(r.LeftOut, "the call "+e.eventType+" before its commit, which may be a lookup or a charge")
+		return nil
+	}
+	o.Due = append(o.Due, d.decisionAt(due))
+	return []write{first}
+}
+
+// useStoredIDs names an event by the key of its outbox row if it carries that, because a consumer's inbox does so too.
+func (r *Route) useStoredIDs(events []event, rows []*write) {
+	countByRow, rulesByType := map[int]int{}, map[string][]string{}
+	for _, row := range rows {
+		if row != nil {
+			countByRow[row.position]++
+		}
+	}
+	for i, e := range events {
+		rule := ""
+		if row := rows[i]; row != nil && countByRow[row.position] == 1 {
+			rule = e.ruleWithOwnKeyOf(row.Change, events)
+		}
+		rulesByType[e.eventType] = appendOnce(rulesByType[e.eventType], rule)
+	}
+	for i, o := range r.Outputs {
+		if rules := rulesByType[o.Type]; len(rules) == 1 && rules[0] != "" && len(r.Outbox) == 1 {
+			r.Outputs[i].IDFields, r.Outputs[i].IsIDStored = rules, true
+		}
+	}
+}
+
+// ruleWithOwnKeyOf returns the field that has a key of the row which no other event has there, or "".
+func (e event) ruleWithOwnKeyOf(row outboxrow.Change, all []event) string {
+	for _, f := range e.fields {
+		hasSame := func(other event) bool { return other.valueAt(f.Rule) == f.Value }
+		isKey := slices.Contains(keysOf(row), f.Value) && len(f.Value) >= minNameLength && looksLikeID(f.Value)
+		if isKey && len(lists.Keep(all, hasSame)) == 1 {
+			return f.Rule
+		}
+	}
+	return ""
+}
+
+// learnEffects finds what each consumer commits and calls for the outputs.
+func (r *Route) learnEffects(l Lesson) {
+	r.Effects = map[faults.Role]manifest.Footprint{}
+	deliveries := map[faults.Role][]footprint.Delivery{}
+	for _, e := range eventsIn(l.Delivered...) {
+		if fields, isOwed := r.read(e, l.Calls[0].Token); isOwed {
+			got := footprint.Event{ID: fields.ID, Type: fields.Type, OrderNames: []string{fields.Order}}
+			deliveries[e.Program] = append(deliveries[e.Program], footprint.Delivery{Event: got, At: e.At})
+		}
+	}
+	for _, program := range slices.Sorted(maps.Keys(deliveries)) {
+		if program.Base() != faults.Consumer {
+			r.LeftOut = appendOnce(r.LeftOut, fmt.Sprintf("the rows that the %s commits for the messages that it takes itself", program))
+			continue
+		}
+		record := footprint.Record{Deliveries: deliveries[program], Commits: l.commitsFor(program), Calls: l.CallsByProgram[program]}
+		if learned := footprint.IgnoreLogs(footprint.Learn(record), record); len(learned) > 0 {
+			r.Effects[program] = learned
+		} else {
+			r.LeftOut = appendOnce(r.LeftOut, fmt.Sprintf("the work of %s, which showed no effect that can be counted", program))
+		}
+	}
+}
+
+func (l Lesson) commitsFor(program faults.Role) []footprint.Commit {
+	commits := []footprint.Commit{{Changes: l.EarlierRows}}
+	for _, c := range l.Commits {
+		own := lists.Keep(c.Changes, func(row outboxrow.Change) bool { return !l.Background.Changes[changeOf(row)] })
+		commits = append(commits, footprint.Commit{At: c.At, IsOwn: c.Program == program, Changes: own})
+	}
+	return commits
+}

@@ -1,0 +1,72 @@
+package route
+
+import (
+	"net/url"
+	"path"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// Namer gives the requests of one route the same name, which has no id and no credential. The zero value is ready for use.
+type Namer struct{ isKey map[string]bool }
+
+var (
+	keyColumnPattern = lazyregexp.New(`(?i)(slug|ref|reference|code|token|key|secret|uid|sku|handle|username)$`)
+	// tokenPattern matches a long word that no person has chosen.
+	tokenPattern    = lazyregexp.New(`^[\w=.-]{16,}$`)
+	wordsPattern    = lazyregexp.New(`^([A-Z]?[a-z]{2,}\d?[-_.]?)+$`)
+	mutationPattern = lazyregexp.New(`"query"\s*:\s*"(?:\s|\\[nt])*mutation\b[^{]*\{(?:\s|\\[nt])*(\w+)`)
+)
+
+// AddRows learns the keys of new rows, because a key such as a slug looks like any other part of a path.
+func (n *Namer) AddRows(rows []outboxrow.Change) {
+	if n.isKey == nil {
+		n.isKey = map[string]bool{}
+	}
+	for _, row := range rows {
+		for _, c := range row.Row {
+			if keyColumnPattern.MatchName(c.Name) && !isNamedAsOutbox(row) {
+				n.isKey[c.Value] = true
+			}
+		}
+		for _, key := range keysOf(row) {
+			n.isKey[key] = true
+		}
+	}
+}
+
+// NameOf returns the name of the request's route.
+func (n *Namer) NameOf(r manifest.Request) string {
+	if r.Kind() == manifest.RequestCommand {
+		words := []string{path.Base(r.Run[0])}
+		for _, word := range r.Run[1:] {
+			if !wordsPattern.MatchString(word) { // a flag may have a credential
+				break
+			}
+			words = append(words, word)
+		}
+		return strings.Join(words, " ")
+	}
+	address, _, _ := strings.Cut(r.HTTP, "?")
+	segments := strings.Split(address, "/")
+	for i := 1; i < len(segments); i++ {
+		if n.isID(segments[i], i) {
+			segments[i] = "{id}"
+		}
+	}
+	name := r.GRPC + strings.Join(segments, "/")
+	if mutation := mutationPattern.FindStringSubmatch(r.Body); mutation != nil {
+		name += " " + mutation[1]
+	}
+	return name
+}
+
+func (n *Namer) isID(segment string, position int) bool {
+	plain, _ := url.PathUnescape(segment) // a broken escape is no key
+	isKey := n.isKey[plain] && plain != "" && position > 1
+	isToken := tokenPattern.MatchString(segment) && !wordsPattern.MatchString(segment) || strings.Contains(segment, "{{")
+	return isKey || isToken || looksLikeID(segment)
+}

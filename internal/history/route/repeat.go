@@ -1,0 +1,129 @@
+package route
+
+import (
+	"cmp"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// This file turns a route into an order: a request that can be sent again and again, as batches, races and incidents need it.
+
+// MayRepeat reports whether each call may leave rows of its own before its answer.
+func (r *Route) MayRepeat(l Lesson) bool {
+	return r.First.Kind == outboxrow.Insert && !r.HasLostOutput && slices.ContainsFunc(writesOf(l), func(w write) bool {
+		return changeOf(w.Change) == r.First && l.Calls[0].isOpenAt(w.at)
+	})
+}
+
+// CompareAsOrders puts the route first that takes the most hops, with the fewest messages.
+func CompareAsOrders(a, b *Route) int {
+	return cmp.Or(lists.TrueFirst(len(a.Outbox) > 0, len(b.Outbox) > 0), len(b.Effects)-len(a.Effects), len(a.typesAt(""))-len(b.typesAt("")))
+}
+
+var (
+	uuidPattern           = lazyregexp.New(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
+	idempotencyKeyPattern = lazyregexp.New(`(?i)idempoten|request-id`)
+)
+
+// FreshRequest returns the request with a template in place of each text that a unique index allows only once.
+func (r *Route) FreshRequest(l Lesson) manifest.Request {
+	isOld := map[string]bool{}
+	for _, row := range l.EarlierRows {
+		for _, key := range keysOf(row) {
+			isOld[key] = true
+		}
+	}
+	var pairs []string
+	for _, w := range lists.Keep(writesOf(l), func(w write) bool { return w.Adds() }) {
+		for _, key := range lists.Keep(keysOf(w.Change), func(key string) bool { return !isOld[key] && strings.Trim(key, "0123456789") != "" }) {
+			escaped := url.QueryEscape(key)
+			pairs = append(pairs, `"`+key+`"`, `"`+freshValue(key)+`"`, "="+escaped, "="+freshValue(escaped))
+		}
+	}
+	fresh := r.Request
+	fresh.Body, fresh.Headers = strings.NewReplacer(pairs...).Replace(fresh.Body), maps.Clone(fresh.Headers)
+	for name, value := range fresh.Headers {
+		if idempotencyKeyPattern.MatchString(name) {
+			fresh.Headers[name] = freshValue(value)
+		}
+	}
+	return fresh
+}
+
+func freshValue(value string) string {
+	if uuidPattern.MatchString(value) {
+		return "{{.UUID}}"
+	}
+	return "{{.Order}}" + value
+}
+
+// Repeat returns the route for a fresh request, if each call of the lesson has had the same outputs, and these name their calls.
+func (r *Route) Repeat(request manifest.Request, l Lesson) (_ *Route, obstacle string) {
+	repeated := *r
+	repeated.Request, repeated.IsRepeated, repeated.Outputs = request, true, slices.Clone(r.Outputs)
+	a := repeated.Attribute(l.Calls, l.Commits)
+	if slices.ContainsFunc(l.Calls, func(c Call) bool { return !a.IsCommitted(c.Token) || len(a.NotDue(c.Token, true)) > 0 }) {
+		return nil, "a repeat did not commit the same"
+	}
+	events := eventsIn(l.Sent...)
+	for i, o := range r.Outputs {
+		alike := lists.Keep(events, func(e event) bool { return e.eventType == o.Type })
+		isFound := len(alike) > 0 && slices.ContainsFunc(namesIn(alike[0], l.Commits), func(n Name) bool {
+			repeated.Outputs[i].Name = n
+			return repeated.givesEachCall(len(o.Due), alike, l)
+		})
+		if !isFound {
+			return nil, o.Type + " does not say which request it belongs to"
+		}
+	}
+	repeated.learnEffects(l) // many events show more than one, for example that a value or a row is new only the first time
+	if r.listed != nil {
+		repeated.Owe(lists.Keep(repeated.Entry().Owes, func(line string) bool { return slices.Contains(r.listed, line) }))
+	}
+	return &repeated, ""
+}
+
+// namesIn returns each field of the event whose value a new row has. The keys come first.
+func namesIn(e event, commits []Commit) []Name {
+	var keys, others []Name
+	for _, c := range commits {
+		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return row.Adds() }) {
+			for _, n := range e.namesOf(row) {
+				if slices.Contains(row.Definition.Key, n.Column) {
+					keys = appendOnce(keys, n)
+				} else {
+					others = appendOnce(others, n)
+				}
+			}
+		}
+	}
+	return append(keys, others...)
+}
+
+func (e event) namesOf(row outboxrow.Change) (names []Name) {
+	for _, c := range row.Row {
+		for _, f := range e.fields {
+			if f.Value == c.Value && len(f.Value) >= minNameLength && !isTime(c) {
+				names = append(names, Name{f.Rule, row.Table, c.Name})
+			}
+		}
+	}
+	return names
+}
+
+// givesEachCall reports whether the route's names give each call so many of the events, and leave none over.
+func (r *Route) givesEachCall(count int, events []event, l Lesson) bool {
+	callByName, idsByCall := r.Attribute(l.Calls, l.Commits).CallByName, map[string][]string{}
+	for _, e := range events {
+		fields, _ := r.read(e, "")
+		idsByCall[callByName[fields.Order]] = appendOnce(idsByCall[callByName[fields.Order]], fields.ID)
+	}
+	return idsByCall[""] == nil && !slices.ContainsFunc(l.Calls, func(c Call) bool { return len(idsByCall[c.Token]) != count })
+}

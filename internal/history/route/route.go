@@ -1,0 +1,149 @@
+// Package route says what a recorded request owes: the outputs that followed from it without a fault, once the change that
+// decides has committed. [Learn] finds that in raw rows and messages, and [Route.Attribute] applies it to those of a trial.
+// The package does no I/O.
+package route
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// Route is one kind of request, with all that it owes.
+type Route struct {
+	// Name is the method and the path without its ids, such as POST /orders/{id}/cancel.
+	Name    string
+	Request manifest.Request
+	// PromisesCommit is false if an error may have the same answer, as with a page that shows a form again.
+	PromisesCommit bool
+	// First is the change without which no output may exist. It is zero if the request commits nothing.
+	First   Change
+	Outputs []Output
+	Effects map[faults.Role]manifest.Footprint
+	// Outbox names the tables in which the outputs wait.
+	Outbox []string
+	// Changes lists all that the request and its hops commit.
+	Changes []Change
+	// LeftOut has a sentence for each thing that follows from the request, and is not judged.
+	LeftOut []string
+	// HasLostOutput means that the manifest lists something that no longer follows from the request.
+	HasLostOutput bool
+	// IsRepeated means that each call has fresh values, and that [Output.Name] tells their outputs apart.
+	IsRepeated bool
+
+	// listed is the argument of [Route.Owe].
+	listed []string
+}
+
+// Change is a kind of change to a table, such as insert orders.
+type Change struct{ Kind, Table string }
+
+func changeOf(row outboxrow.Change) Change { return Change{row.Kind, row.Table} }
+
+func (c Change) String() string { return strings.TrimSpace(c.Kind + " " + c.Table) }
+
+// Output stands for the messages of one type to one destination.
+type Output struct {
+	// Destination is empty for the first one.
+	Destination string
+	Type        string
+	// Due has an entry for each message.
+	Due []Decision
+	// IDFields are the rules of the fields that tell the messages apart. IsIDStored means that the only one holds the key of
+	// an outbox row.
+	IDFields   []string
+	IsIDStored bool
+	Name       Name
+	// Sender is the program that sends it. IsDirect means that the request sends it itself.
+	Sender   faults.Role
+	IsDirect bool
+}
+
+// Decision is the point from which a message is due: the request has committed so many rows with this change and these states.
+// With the zero value, it is due as soon as another output of the request has arrived.
+type Decision struct {
+	Change
+	States string
+	Rows   int
+	// IsAlways means that the message is due with [Route.First].
+	IsAlways bool
+}
+
+// Name is a field of a message, and the column of a new row that has the same value.
+type Name struct{ Field, Table, Column string }
+
+func (n Name) of(value string) string { return manifest.NameByRow(n.Table+"."+n.Column, value) }
+
+// Commit is a transaction. Its changes are results of [outboxrow.Change.In].
+type Commit struct {
+	At time.Duration
+	// Instance and Program are empty if the traffic does not show who has committed it.
+	Instance string
+	Program  faults.Role
+	Changes  []outboxrow.Change
+}
+
+func (c Commit) mayBeOfApp() bool { return c.Program == faults.App || c.Program == "" }
+
+// Call is one sending of a request.
+type Call struct {
+	Token, Instance    string
+	SentAt, AnsweredAt time.Duration
+}
+
+func (c Call) isOpenAt(at time.Duration) bool { return at >= c.SentAt && at <= c.AnsweredAt }
+
+// Entry returns the route as a manifest has it.
+func (r *Route) Entry() (entry manifest.Route) {
+	for _, o := range r.Outputs {
+		for _, d := range o.Due {
+			if d.Rows > 0 {
+				entry.Decides = appendOnce(entry.Decides, d.Change.String())
+			}
+		}
+		entry.Owes = append(entry.Owes, o.Type)
+		for _, program := range slices.Sorted(maps.Keys(r.Effects)) {
+			for _, e := range r.Effects[program][o.Type] {
+				if e.Verb != manifest.Ignore {
+					entry.Owes = appendOnce(entry.Owes, manifest.Owed{Type: o.Type, Program: program, Effect: e}.String())
+				}
+			}
+		}
+	}
+	return entry
+}
+
+// CanFail is false if no fault can break a rule, because the request commits nothing and has one output that leads no further.
+func (r *Route) CanFail() bool {
+	hasSecondHop := len(r.Outputs) > 1 && r.HasRelay()
+	return r.First != Change{} || len(r.Effects) > 0 || hasSecondHop
+}
+
+// Relay returns the same text for two routes whose outputs take the same way out of the service.
+func (r *Route) Relay() string {
+	var ways []string
+	for _, o := range r.Outputs {
+		ways = appendOnce(ways, string(o.Sender)+">"+o.Destination)
+	}
+	for program := range r.Effects {
+		ways = append(ways, string(program))
+	}
+	return strings.Join(slices.Sorted(slices.Values(append(ways, r.Outbox...))), " ")
+}
+
+func appendOnce[T comparable](list []T, value T) []T {
+	if slices.Contains(list, value) {
+		return list
+	}
+	return append(list, value)
+}
+
+// HasRelay reports whether anything but the request itself works on the outputs.
+func (r *Route) HasRelay() bool {
+	return len(r.Effects) > 0 || slices.ContainsFunc(r.Outputs, func(o Output) bool { return !o.IsDirect })
+}

@@ -1,0 +1,50 @@
+package routes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
+)
+
+// Learn finds the routes of a built target outside of a run. The function onProgress may be nil.
+func Learn(ctx context.Context, s *session.Session, t manifest.Target, onProgress func(sweep.Progress)) (sweep.Routes, error) {
+	o := sweep.Options{Progress: onProgress, Secrets: manifest.SecretsOf(t), Log: cmp.Or(s.Options.Stack.Log, slog.New(slog.DiscardHandler))}
+	r, err := s.NewRun(ctx, t, o, time.Now())
+	if err != nil {
+		return sweep.Routes{}, err
+	}
+	found, err := find(ctx, s, r, scenario.Scenario{})
+	return found, errors.Join(err, r.Pool.StopAddedJobs())
+}
+
+// Entries returns the value of the manifest's key routes.
+func Entries(found sweep.Routes) map[string]manifest.Route {
+	entries := map[string]manifest.Route{}
+	for _, r := range found.Judged {
+		entries[r.Name] = r.Entry()
+	}
+	return entries
+}
+
+// Merge adds the routes and the outputs that the listed entries lack. An entry that owes nothing stays so, and nothing is taken away.
+func Merge(listed, seen map[string]manifest.Route) (merged map[string]manifest.Route, hasGrown bool) {
+	merged = maps.Clone(seen)
+	for name, entry := range listed {
+		for _, line := range seen[name].Owes {
+			if len(entry.Owes) > 0 && !slices.Contains(entry.Owes, line) {
+				entry.Owes, hasGrown = append(slices.Clip(entry.Owes), line), true
+			}
+		}
+		merged[name] = entry
+	}
+	return merged, hasGrown || len(merged) > len(listed)
+}

@@ -1,0 +1,47 @@
+package routes
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// requestOf returns a request that a trial sends with the same bytes.
+func requestOf(x har.Exchange) manifest.Request {
+	r := manifest.Request{HTTP: x.Method + " " + manifest.Escape(x.URI), Body: manifest.Escape(string(x.Body)), Headers: map[string]string{"Host": manifest.Escape(x.Host)}}
+	for name, values := range x.Header {
+		separator := ", "
+		if name == "Cookie" {
+			separator = "; "
+		}
+		r.Headers[name] = manifest.Escape(strings.Join(values, separator))
+	}
+	return r
+}
+
+var plainValuePattern = lazyregexp.New(`^(true|0|200|(?i:ok|success))$`)
+
+// withAnswer makes the request accept only an answer like the one that it has got.
+func withAnswer(r manifest.Request, x har.Exchange) answered {
+	if x.Status < http.StatusOK || x.Status >= http.StatusBadRequest {
+		return answered{failure: strings.Replace(fmt.Sprint("HTTP ", x.Status), "HTTP 0", "no answer", 1)}
+	}
+	var fields map[string]any
+	_ = json.Unmarshal(x.Answer.Body, &fields) // any other body has no fields
+	if fields["id"] != nil {
+		r.Success = "body:$.id"
+	}
+	for _, name := range []string{"code", "status", "ok", "success"} {
+		if value := fmt.Sprint(fields[name]); plainValuePattern.MatchString(value) {
+			r.Success = "body:$." + name + " == " + value
+		}
+	}
+	r.Accepted = []int{x.Status}
+	// Many services answer 200 after an error too, with a page or a body that says so.
+	return answered{request: r, promisesCommit: r.Success != "" || x.Status == http.StatusCreated || x.Status == http.StatusNoContent}
+}

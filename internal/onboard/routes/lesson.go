@@ -1,0 +1,153 @@
+package routes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/trial"
+)
+
+// repeatCount is about as many orders as a fault-free run places, so that a rate limit or a small stock shows in time.
+const repeatCount = 12
+
+// lesson is what a request has done when it was sent again, alone.
+type lesson struct {
+	*sample
+	route.Lesson
+	// stateAtRest is the state before the request, once the work of the earlier ones is done.
+	stateAtRest *trial.State
+	whyFailed   string
+	// entry is what the request owes if the manifest says nothing.
+	entry  manifest.Route
+	judged *trial.Route
+}
+
+func takeLesson(ctx context.Context, job sweep.RequestObserver, s *sample, b route.Background) (*lesson, error) {
+	l := &lesson{sample: s, Lesson: route.Lesson{EarlierRows: s.earlierRows, Background: b}}
+	err := job.ObserveRequests(ctx, s.state, func(ctx context.Context, o *trial.Observed) (err error) {
+		if err := awaitRest(ctx, o, b); err != nil {
+			return err
+		}
+		if l.stateAtRest, err = o.SaveState(ctx); err != nil {
+			return err
+		}
+		l.Lesson, err = l.send(ctx, o, s.request, 1)
+		return err
+	})
+	if why := describeTargetError(ctx, err); why != "" {
+		l.whyFailed = "when it was sent again to new processes, " + why
+		return l, nil
+	} else if err != nil {
+		return nil, err
+	}
+	r, err := route.Learn(l.Lesson, nil)
+	if err == nil {
+		l.entry = r.Entry()
+	}
+	return l, err
+}
+
+func describeTargetError(ctx context.Context, err error) string {
+	if failure, isOfTarget := errors.AsType[*trial.TargetError](err); isOfTarget && ctx.Err() == nil {
+		return strings.TrimSpace(failure.Instance + " " + failure.What)
+	}
+	return ""
+}
+
+// send returns what follows from so many calls with the request.
+func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.Request, count int) (seen route.Lesson, err error) {
+	seen = route.Lesson{EarlierRows: l.EarlierRows, Background: l.Background}
+	o.Instances.UseSetupValues(l.saved)
+	if err := errors.Join(o.Instances.UsePlace([]manifest.Request{request}), o.DB.SeparateSequences(ctx)); err != nil {
+		return seen, err
+	}
+	since := o.Elapsed()
+	for n := 1; n <= count; n++ {
+		if a := o.Place(ctx, scenario.Order{Order: fmt.Sprint("o", n)}); a.Outcome != history.OK {
+			failure := cmp.Or(a.TargetError, &trial.TargetError{What: a.Reason})
+			failure.What = strings.ReplaceAll(failure.What, request.Name(), l.Name) // the path may hold a credential
+			return seen, failure
+		}
+	}
+	if err := awaitRest(ctx, o, l.Background); err != nil {
+		return seen, err
+	}
+	seen.Calls = o.Calls()
+	seen.Activity, err = o.Activity(ctx, since, true)
+	return seen, err
+}
+
+// awaitRest returns when the service has done nothing for the rest time, on its own clock. One that never rests gets ten such times.
+func awaitRest(ctx context.Context, o *trial.Observed, b route.Background) error {
+	const steps, longestStep, maxRounds = 6, 5 * time.Second, 10
+	begin := o.Elapsed()
+	for changedAt, traffic, work := begin, 0, 0; o.Elapsed() < min(changedAt+b.RestTime, begin+maxRounds*b.RestTime); {
+		if err := o.Pause(ctx, min(b.RestTime/steps, longestStep)); err != nil {
+			return err
+		}
+		if o.TrafficCount() == traffic {
+			continue
+		}
+		traffic = o.TrafficCount()
+		a, err := o.Activity(ctx, begin, false)
+		if err != nil {
+			return err
+		}
+		if count := b.CountWork(a); count != work {
+			work, changedAt = count, o.Elapsed()
+		}
+	}
+	return o.DB.FlushCommits(ctx)
+}
+
+func (l *lesson) isSilent() bool { return len(l.entry.Owes) == 0 && l.whyFailed == "" }
+
+func (l *lesson) owesAll(lines []string) bool {
+	return len(lines) > 0 && !slices.ContainsFunc(lines, func(line string) bool { return !slices.Contains(l.entry.Owes, line) })
+}
+
+func (l *lesson) isLike(other *lesson) bool {
+	textOf := func(x *lesson) string {
+		return fmt.Sprint(x.whyFailed != "", slices.Sorted(slices.Values(slices.Concat(x.entry.Decides, x.entry.Owes))))
+	}
+	return textOf(l) == textOf(other)
+}
+
+// routeFor returns what the request owes by the manifest's entry, which may be zero.
+func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
+	if slices.Equal(entry.Decides, l.entry.Decides) { // init has written them, and they are no correction
+		entry.Decides = nil
+	}
+	r, err := route.Learn(l.Lesson, entry.Decides)
+	if err == nil {
+		r.Owe(entry.Owes)
+	}
+	return r, err
+}
+
+// tryToRepeat sets [trial.Route.Repeated], or says why not.
+func (l *lesson) tryToRepeat(ctx context.Context, job sweep.RequestObserver) (obstacle string, _ error) {
+	var seen route.Lesson
+	request := l.judged.FreshRequest(l.Lesson)
+	err := job.ObserveRequests(ctx, l.stateAtRest, func(ctx context.Context, o *trial.Observed) (err error) {
+		seen, err = l.send(ctx, o, request, repeatCount)
+		return err
+	})
+	if why := describeTargetError(ctx, err); why != "" {
+		return why, nil
+	} else if err != nil {
+		return "", err
+	}
+	l.judged.Repeated, obstacle = l.judged.Repeat(request, seen)
+	return obstacle, nil
+}

@@ -1,0 +1,199 @@
+package routes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+)
+
+// These limits keep a large test suite from costing more than its one pass.
+const (
+	// maxKinds is the number of different footprints that one route is tested with. A worker's commits blur a footprint until the pass has
+	// ended, so up to maxSamples states are kept.
+	maxKinds, maxSamples = 6, 16
+	maxRoutes            = 500
+)
+
+// sample is a request that has worked, with the state before it.
+type sample struct {
+	route.PlayedRequest
+	answered
+	state       *trial.State
+	earlierRows []outboxrow.Change
+}
+
+// answered is a request that accepts the answer which it has got.
+type answered struct {
+	request        manifest.Request
+	saved          map[string]string
+	promisesCommit bool
+	// failure describes the answer if the request has not worked.
+	failure string
+}
+
+// playback is the result of the pass.
+type playback struct {
+	samples    []*sample
+	background route.Background
+	// failureByName has the end of a sentence about each route's last failed request.
+	failureByName map[string]string
+	notes         []string
+}
+
+// player passes the requests on, one at a time.
+type player struct {
+	playback
+	live *trial.Observed
+	turn chan struct{}
+	fail context.CancelCauseFunc
+
+	mu               sync.Mutex
+	namer            route.Namer
+	played           []route.PlayedRequest
+	footprintsByName map[string][]string
+}
+
+// play sends all requests at their own pace, and then watches the idle service.
+func play(ctx context.Context, live *trial.Observed, from source) (*playback, error) {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	p := &player{live: live, turn: make(chan struct{}, 1), fail: fail, footprintsByName: map[string][]string{}}
+	p.failureByName = map[string]string{}
+	if err := cmp.Or(from.sendAll(ctx, p), context.Cause(ctx), live.Err()); err != nil {
+		return nil, cmp.Or(context.Cause(ctx), live.Err(), err)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.played) == 0 {
+		return &p.playback, nil
+	}
+	if err := p.watchIdleTime(ctx); err != nil {
+		return nil, err
+	}
+	activity, err := live.Activity(ctx, 0, true)
+	p.background = route.LearnBackground(route.Pass{Activity: activity, Requests: p.played, End: live.Elapsed()})
+	p.keepOneOfEachKind(activity)
+	return &p.playback, err
+}
+
+// pass calls send between a look at the state and a look at what the request has done.
+func (p *player) pass(ctx context.Context, request manifest.Request, isRead bool, send func() answered) {
+	const longestTurn = 5 * time.Second // a long poll may wait for the very next request
+	select {
+	case p.turn <- struct{}{}:
+		release := sync.OnceFunc(func() { <-p.turn })
+		defer release()
+		defer time.AfterFunc(longestTurn, release).Stop()
+	case <-ctx.Done():
+	}
+	s, err := p.begin(ctx, request, isRead)
+	s.SentAt = p.live.Elapsed()
+	s.answered = send()
+	if s.AnsweredAt = p.live.Elapsed(); err == nil {
+		err = p.end(ctx, s)
+	}
+	if err != nil {
+		p.fail(fmt.Errorf("keep the state before %s: %w", s.Name, err))
+	}
+}
+
+func (p *player) begin(ctx context.Context, request manifest.Request, isRead bool) (s *sample, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s = &sample{PlayedRequest: route.PlayedRequest{Name: p.namer.NameOf(request), IsRead: isRead}}
+	if p.footprintsByName[s.Name] == nil && !isRead {
+		p.awaitPause(ctx)
+	}
+	s.state, err = p.live.SaveState(ctx)
+	return s, err
+}
+
+// awaitPause lets the workers finish what they have begun, because a state lacks the messages in a broker.
+func (p *player) awaitPause(ctx context.Context) {
+	const pause, maxPauses = 30 * time.Millisecond, 30
+	for range maxPauses {
+		if before := p.live.TrafficCount(); wait.Sleep(ctx, pause) != nil || p.live.TrafficCount() == before {
+			return
+		}
+	}
+}
+
+func (p *player) end(ctx context.Context, s *sample) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s.failure != "" {
+		p.failureByName[s.Name] = ", and the last one got " + s.failure
+		return nil
+	}
+	activity, err := p.live.Activity(ctx, s.SentAt, false)
+	for _, c := range activity.Commits {
+		p.namer.AddRows(c.Changes)
+	}
+	p.played = append(p.played, s.PlayedRequest)
+	footprint, known := route.Background{}.FootprintOf(s.Call, activity), p.footprintsByName[s.Name]
+	if isPlainRead := s.IsRead && footprint == ""; isPlainRead || slices.Contains(known, footprint) || len(known) == maxSamples {
+		return err
+	}
+	p.samples, p.footprintsByName[s.Name] = append(p.samples, s), append(known, footprint)
+	if len(p.footprintsByName) > maxRoutes {
+		return &trial.TargetError{Stage: target.StageManifest, What: fmt.Sprintf("the requests have more than %d routes", maxRoutes), Mend: "give each part of your tests a manifest of its own"}
+	}
+	return err
+}
+
+// watchIdleTime lets the slowest relay run, and shows what the service does by itself.
+func (p *player) watchIdleTime(ctx context.Context) error {
+	const (
+		step = 5 * time.Second
+		// usualTime lets a timer of a minute run twice. The real clock gets a shorter one.
+		usualTime, usualRealTime = 150 * time.Second, 20 * time.Second
+	)
+	begin, beginOnClock := time.Now(), p.live.Elapsed()
+	watch := func(onClock, inRealTime time.Duration) (err error) {
+		for err == nil && p.live.Elapsed()-beginOnClock < onClock && time.Since(begin) < inRealTime {
+			err = p.live.Pause(ctx, step)
+		}
+		return err
+	}
+	if err := watch(usualTime, usualRealTime); err != nil {
+		return err
+	}
+	activity, err := p.live.Activity(ctx, p.played[0].SentAt, false)
+	if err != nil || !activity.MayAwaitRelay() {
+		return err
+	}
+	return watch(outlook.SlowestPollTime, outlook.FirstEventTime)
+}
+
+func (p *player) keepOneOfEachKind(activity route.Activity) {
+	var rows []outboxrow.Change
+	var kept []*sample
+	commits, kindsByName := activity.Commits, map[string][]string{}
+	for _, s := range p.samples {
+		for ; len(commits) > 0 && commits[0].At < s.SentAt; commits = commits[1:] {
+			rows = append(rows, commits[0].Changes...)
+		}
+		footprint := p.background.FootprintOf(s.Call, activity)
+		if s.IsRead && footprint == "" || slices.Contains(kindsByName[s.Name], footprint) {
+			continue
+		}
+		switch kindsByName[s.Name] = append(kindsByName[s.Name], footprint); {
+		case len(kindsByName[s.Name]) <= maxKinds:
+			s.earlierRows, kept = slices.Clip(rows), append(kept, s)
+		case len(kindsByName[s.Name]) == maxKinds+1:
+			p.notes = append(p.notes, fmt.Sprintf("%s commits in more than %d ways, and only the first ones are tested.", s.Name, maxKinds))
+		}
+	}
+	p.samples = kept
+}

@@ -1,0 +1,215 @@
+// Package routes finds the routes of a manifest with the key requests. It plays the owner's requests once, and keeps the state
+// before each new kind. It then sends each kind again from that state, alone, and learns what follows from it.
+package routes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
+	"github.com/outboxtest/outboxtest/internal/trial"
+)
+
+// maxTriedOrders limits the routes that are tried with fresh values, because each try costs a start.
+const maxTriedOrders = 3
+
+// AddTo gives a run its routes, if its manifest has the key requests. For a scenario with a workload, it learns only what that needs.
+func AddTo(ctx context.Context, s *session.Session, r *sweep.Run, sc scenario.Scenario) error {
+	isOfOrders := sc.Route == "" && len(sc.Workload)+len(r.Options.Incidents) > 0
+	if r.Target.Requests == nil || isOfOrders && !manifest.HasOnlyRoutes(r.Target.Manifest) {
+		return nil
+	}
+	if known := s.TakeRoutes(); known != nil {
+		r.UseRoutes(*known)
+		return nil
+	}
+	found, err := find(ctx, s, r, sc)
+	if errors.Is(err, trial.ErrGivenUp) {
+		found, err = sweep.Routes{Doubts: []string{"the time budget ended before the routes were known"}}, nil
+	}
+	if err != nil {
+		return errors.Join(err, r.Pool.StopAddedJobs())
+	}
+	r.UseRoutes(found)
+	return nil
+}
+
+// finder holds the state of one call of [find].
+type finder struct {
+	run *sweep.Run
+	*playback
+	lessons []*lesson
+	found   sweep.Routes
+}
+
+// find plays the requests on the run's jobs, and learns the routes.
+func find(ctx context.Context, s *session.Session, r *sweep.Run, sc scenario.Scenario) (sweep.Routes, error) {
+	f := &finder{run: r}
+	r.ReportProgress("requests", 0, 1)
+	err := r.OnJobs(ctx, 1, func(ctx context.Context, job sweep.RequestObserver, _ int) error {
+		return job.ObserveRequests(ctx, nil, func(ctx context.Context, o *trial.Observed) (err error) {
+			f.playback, err = play(ctx, o, source{r.Target, s.Guard, r.Options.Secrets})
+			return err
+		})
+	})
+	if err != nil {
+		return f.found, err
+	}
+	if sc.Route != "" {
+		f.samples = lists.Keep(f.samples, func(x *sample) bool { return x.Name == baseName(sc.Route) })
+	}
+	if err := f.takeLessons(ctx); err != nil {
+		return f.found, err
+	}
+	if f.nameRoutes(); sc.Route == "" {
+		f.addMissing()
+	}
+	placed, _ := sc.Orders()
+	if needsOrder := sc.Route == "" || len(placed) > 1; needsOrder && manifest.HasOnlyRoutes(r.Target.Manifest) {
+		err = f.findOrder(ctx, sc.Route)
+	}
+	return f.found, err
+}
+
+const kindSeparator = " #"
+
+func baseName(name string) string {
+	base, _, _ := strings.Cut(name, kindSeparator)
+	return base
+}
+
+func (f *finder) takeLessons(ctx context.Context) error {
+	var done atomic.Int32
+	f.lessons = make([]*lesson, len(f.samples))
+	f.run.ReportProgress("routes", 0, len(f.samples))
+	return f.run.OnJobs(ctx, len(f.samples), func(ctx context.Context, job sweep.RequestObserver, i int) (err error) {
+		f.lessons[i], err = takeLesson(ctx, job, f.samples[i], f.background)
+		f.run.ReportProgress("routes", int(done.Add(1)), len(f.samples))
+		return err
+	})
+}
+
+// nameRoutes adds each kind of each route. The requests of one route are of one kind if they owe the same for the same change.
+func (f *finder) nameRoutes() {
+	var names []string
+	kindsByName := map[string][]*lesson{}
+	for _, l := range f.lessons {
+		if kindsByName[l.Name] == nil {
+			names = append(names, l.Name)
+		}
+		if !slices.ContainsFunc(kindsByName[l.Name], l.isLike) {
+			kindsByName[l.Name] = append(kindsByName[l.Name], l)
+		}
+	}
+	for _, name := range names {
+		for i, kindName := range namesOfKinds(name, kindsByName[name], f.run.Target.Routes) {
+			f.add(kindName, kindsByName[name][i])
+		}
+	}
+}
+
+// namesOfKinds numbers the kinds of a route. A kind keeps the name under which the manifest lists it, in whatever order the tests run.
+func namesOfKinds(base string, kinds []*lesson, listed map[string]manifest.Route) []string {
+	names := make([]string, len(kinds))
+	var free []string
+	for n := 1; n <= len(kinds)+len(listed); n++ {
+		name := strings.TrimSuffix(fmt.Sprint(base, kindSeparator, n), kindSeparator+"1")
+		at := slices.IndexFunc(kinds, func(l *lesson) bool { return l.owesAll(listed[name].Owes) && names[slices.Index(kinds, l)] == "" })
+		if at >= 0 {
+			names[at] = name
+		} else {
+			free = append(free, name)
+		}
+	}
+	for _, isSilent := range []bool{false, true} {
+		for i, l := range kinds {
+			if names[i] == "" && l.isSilent() == isSilent {
+				names[i], free = free[0], free[1:]
+			}
+		}
+	}
+	return names
+}
+
+func (f *finder) add(name string, l *lesson) {
+	entry := f.run.Target.Routes[name]
+	leaveOut := func(why string) {
+		f.found.Unjudged = append(f.found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: why})
+	}
+	if entry.Owes != nil && len(entry.Owes) == 0 {
+		f.found.Notes = append(f.found.Notes, name+" is not tested, because its key owes is empty.")
+		return
+	}
+	if l.whyFailed != "" {
+		leaveOut(l.whyFailed)
+		return
+	}
+	r, err := l.routeFor(entry)
+	switch {
+	case err != nil:
+		leaveOut(err.Error())
+	case len(r.Outputs) == 0 && len(r.LeftOut) > 0:
+		f.found.Notes = append(f.found.Notes, name+" is not tested, because it has only "+r.LeftOut[0]+".")
+	case len(r.Outputs) == 0:
+		if name == l.Name && !l.IsRead {
+			f.found.Silent = append(f.found.Silent, name)
+		}
+	case !r.CanFail() && !r.HasLostOutput:
+		f.found.Notes = append(f.found.Notes, name+" sends "+r.Outputs[0].Type+" and commits nothing, so no crash can make the two disagree.")
+	default:
+		r.Name, r.Request, r.PromisesCommit = name, l.request, l.promisesCommit
+		l.judged = &trial.Route{Route: r, State: l.stateAtRest, Saved: l.saved}
+		f.found.Judged = append(f.found.Judged, l.judged)
+	}
+}
+
+// addMissing names what the manifest or the pass has, and no route.
+func (f *finder) addMissing() {
+	found := &f.found
+	for _, name := range slices.Sorted(maps.Keys(f.run.Target.Routes)) {
+		isFound := slices.ContainsFunc(found.Judged, func(r *trial.Route) bool { return r.Name == name }) ||
+			slices.ContainsFunc(found.Unjudged, func(u sweep.UnjudgedRoute) bool { return u.Name == name })
+		if !isFound && len(f.run.Target.Routes[name].Owes) > 0 {
+			found.Unjudged = append(found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: "no such request has worked" + f.failureByName[baseName(name)]})
+		}
+	}
+	for _, eventType := range f.background.Types() {
+		isSeen := slices.ContainsFunc(f.lessons, func(l *lesson) bool { return l.whyFailed != "" || l.HasSent(eventType) })
+		if !isSeen {
+			found.Notes = append(found.Notes, "The service also sent "+eventType+", which followed from no single request and is not tested.")
+		}
+	}
+	if found.Notes = append(found.Notes, f.notes...); len(found.Judged)+len(found.Unjudged) == 0 && manifest.HasOnlyRoutes(f.run.Target.Manifest) {
+		found.Doubts = append(found.Doubts, "no request has led to a message, a call or a mail that can be judged")
+	}
+}
+
+// findOrder looks for one route that can be repeated, or tries only the named one.
+func (f *finder) findOrder(ctx context.Context, name string) error {
+	candidates := lists.Keep(f.lessons, func(l *lesson) bool {
+		isWanted := l.judged != nil && (name == "" || name == l.judged.Name)
+		return isWanted && l.judged.MayRepeat(l.Lesson)
+	})
+	slices.SortStableFunc(candidates, func(a, b *lesson) int { return route.CompareAsOrders(a.judged.Route, b.judged.Route) })
+	for _, l := range candidates[:min(len(candidates), maxTriedOrders)] {
+		err := f.run.OnJobs(ctx, 1, func(ctx context.Context, job sweep.RequestObserver, _ int) error {
+			why, err := l.tryToRepeat(ctx, job)
+			f.run.Options.Log.Debug("route tried as an order", "route", l.judged.Name, "obstacle", why)
+			return err
+		})
+		if err != nil || l.judged.Repeated != nil {
+			return err
+		}
+	}
+	return nil
+}

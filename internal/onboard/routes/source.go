@@ -1,0 +1,126 @@
+package routes
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/capture"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+)
+
+// source is the manifest's key requests.
+type source struct {
+	manifest.Target
+	guard   *proc.Guard
+	secrets *secret.Set
+}
+
+func (s source) sendAll(ctx context.Context, p *player) error {
+	app := service{p, p.live.Instances.Get(faults.App.Instance(0)), s.secrets}
+	switch {
+	case len(s.Requests.Run) > 0:
+		return s.runCommand(ctx, app)
+	case s.Requests.File != "":
+		return s.playFile(ctx, app)
+	}
+	for _, r := range s.Requests.Send {
+		p.pass(ctx, r, false, func() answered {
+			saved := p.live.Instances.SetupValues()
+			a := p.live.Instances.SendSetupRequest(ctx, app.Instance, r)
+			return answered{request: r, saved: saved, promisesCommit: true, failure: a.Reason}
+		})
+	}
+	return nil
+}
+
+func errorOfRequests(fix, format string, args ...any) error {
+	return &target.TargetError{Stage: target.StageManifest, What: fmt.Sprintf(format, args...), Mend: fix}
+}
+
+func (s source) playFile(ctx context.Context, app service) error {
+	var exchanges []har.Exchange
+	data, err := manifest.Folder(s.Dir).ReadFile(s.Requests.File)
+	if err == nil {
+		exchanges, err = har.Load(data, har.RevealFrom(os.DirFS(s.Dir)))
+	}
+	if err != nil {
+		return errorOfRequests("correct that, or record again with outboxtest init --record --force", "requests.file %s: %v", s.Requests.File, err)
+	}
+	return capture.Play(ctx, app, exchanges)
+}
+
+func (s source) runCommand(ctx context.Context, app service) error {
+	call, err := manifest.NewCall(manifest.Request{Run: s.Requests.Run}, manifest.Addresses{})
+	if err != nil {
+		return errorOfRequests("correct the command", "requests.%v", err)
+	}
+	proxy, err := capture.Listen(s.Requests.Port)
+	if err != nil {
+		return errorOfRequests("the command of requests.run needs that port for itself", "requests.port: %v", err)
+	}
+	defer proxy.Close()
+	proxy.Attach(ctx, app)
+	var output lastLines
+	command, err := proc.Start(ctx, proc.Spec{
+		Name: "requests.run", Argv: call.Argv, Dir: s.CommandDir(manifest.Command{Dir: s.Requests.Dir}), Guard: s.guard, OnLine: output.add,
+	})
+	if err != nil {
+		return errorOfRequests("write the program and its arguments as a list", "%v", err)
+	}
+	defer func() { _ = command.Kill() }() // the guard ends what is left
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-command.Done():
+	}
+	if state := command.State(); state.Code != 0 {
+		app.player.notes = append(app.player.notes, fmt.Sprintf("%s has failed (%v), and only the requests that worked are tested. It ended with: %s", s.Requests.Run[0], state, &output))
+	}
+	return nil
+}
+
+// lastLines keeps the end of a command's output.
+type lastLines struct {
+	mu    sync.Mutex
+	lines []string
+}
+
+func (l *lastLines) add(line string) {
+	const maxLines, maxBytes = 2, 200
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if line = strings.TrimSpace(line); line != "" {
+		l.lines = append(l.lines[max(0, len(l.lines)-maxLines+1):], strings.ToValidUTF8(line[:min(len(line), maxBytes)], ""))
+	}
+}
+
+func (l *lastLines) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return strings.Join(l.lines, " ")
+}
+
+// service implements [capture.Service].
+type service struct {
+	player *player
+	*target.Instance
+	secrets *secret.Set
+}
+
+// Watch implements [capture.Service].
+func (s service) Watch(ctx context.Context, x *har.Exchange, send func()) {
+	x.AddSecretsTo(s.secrets)
+	request := requestOf(*x)
+	s.player.pass(ctx, request, !x.IsWrite(), func() answered {
+		send()
+		return withAnswer(request, *x)
+	})
+}

@@ -1,0 +1,187 @@
+package manifest
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
+)
+
+// Requests says where the owner's requests come from. Exactly one of Run, File and Send is set. See docs/guides/recording.md.
+type Requests struct {
+	// Run is a command that sends them to localhost at Port, such as the end-to-end tests. Dir is its working directory.
+	Run  []string `yaml:"run,omitempty"`
+	Dir  string   `yaml:"dir,omitempty"`
+	Port int      `yaml:"port,omitempty"`
+	// File is a recording that init has stored.
+	File string `yaml:"file,omitempty"`
+	// Send lists them.
+	Send []Request `yaml:"send,omitempty"`
+	// ReplaceOrders is set by [WithoutOrders].
+	ReplaceOrders bool `yaml:"-"`
+}
+
+// Route is what the manifest says about one kind of request. A run learns each key that is left out.
+type Route struct {
+	// Decides lists the changes from which the outputs are due, such as "insert orders".
+	Decides []string `yaml:"decides,omitempty"`
+	// Owes has lines that [ParseOwed] reads. If it is empty and not nil, the route is not tested.
+	Owes []string `yaml:"owes,omitempty"`
+}
+
+// OwedTo stands between the type of a message and the name of a further destination.
+const OwedTo = " to "
+
+const owedThen = " -> "
+
+// Owed is a line of [Route.Owes]: a message, or what a consumer does for it.
+type Owed struct {
+	Type string
+	// Program is empty for the message itself.
+	Program faults.Role
+	Effect  Effect
+}
+
+// ParseOwed reads a line such as "order.paid", "mail to smtp" or "order.paid -> consumer insert invoices".
+func ParseOwed(line string) (Owed, error) {
+	eventType, rest, hasEffect := strings.Cut(line, owedThen)
+	if !hasEffect {
+		return Owed{Type: line}, nil
+	}
+	program, text, _ := strings.Cut(rest, " ")
+	effect, err := ParseEffect(text)
+	return Owed{eventType, faults.Role(program), effect}, err
+}
+
+// String leaves out the effect's value and count, which depend on the request's data.
+func (o Owed) String() string {
+	if o.Program == "" {
+		return o.Type
+	}
+	o.Effect.Value, o.Effect.Times = "", 1
+	return o.Type + owedThen + string(o.Program) + " " + o.Effect.String()
+}
+
+// Destination returns the name of the further destination, or "".
+func (o Owed) Destination() string {
+	_, name, _ := strings.Cut(o.Type, OwedTo)
+	return name
+}
+
+// HasOnlyRoutes reports whether the manifest describes no order, so that all requests come from the key requests.
+func HasOnlyRoutes(m Manifest) bool {
+	placesOrders := m.App.Stdio || len(m.App.Place)+len(m.App.SQL) > 0
+	return m.Requests != nil && (m.Requests.ReplaceOrders || !placesOrders)
+}
+
+// takesRequests reports whether the app listens on a port.
+func (m Manifest) takesRequests() bool { return len(m.App.Place) > 0 || m.Requests != nil }
+
+// WithoutOrders returns a target with the key requests as the trials of its routes see it. The keys about orders get stand-ins
+// that find nothing, because the commit log and the messages themselves take their place.
+func WithoutOrders(t Target) Target {
+	t.Requests = new(*t.Requests)
+	t.Requests.ReplaceOrders = true
+	t.App.Place, t.App.AbortBy = []Request{{HTTP: "POST /"}}, nil
+	t.Committed, t.Pending, t.Limits.GivesUp, t.Operations, t.State, t.Outbox = "SELECT 1 LIMIT 0", "", "", nil, nil, nil
+	standIn := func(own EventRules) EventRules {
+		return EventRules{Order: "topic", ID: "key", Type: "topic", Format: own.Format}
+	}
+	t.Event, t.Destinations = standIn(t.Event), maps.Clone(t.Destinations)
+	for name, d := range t.Destinations {
+		d.Event, d.Events = standIn(d.Event), map[string][]string{}
+		t.Destinations[name] = d
+	}
+	ChangeConsumers(&t.Manifest, func(_ string, c *Consumer) { *c = Consumer{Process: c.Process, In: c.In, Database: c.Database} })
+	maps.DeleteFunc(t.Consumers, func(_ string, c Consumer) bool { return c.In != "" })
+	if t.Consumer != nil && t.Consumer.In != "" {
+		t.Consumer = nil
+	}
+	return t
+}
+
+func checkRequestSource(t Target, f *problemList) {
+	r := t.Requests
+	sources := keysThatAreSet([]manifestKeyPresence{{"run", len(r.Run) > 0}, {"file", r.File != ""}, {"send", len(r.Send) > 0}})
+	switch {
+	case f.hasProblem("requests"):
+	case len(sources) != 1:
+		f.add("requests", "write exactly one of run (your test command), file (a stored recording) and send (a list of requests)")
+	case t.App.Stdio || len(t.App.SQL) > 0:
+		f.add("requests", "the app takes no requests, because it has stdio or sql; leave one of them out")
+	case brokers.Of(t.Broker.Kind).IsAbsent:
+		f.add("requests", "a route owes messages, and this service has no broker; write app.place and handlers instead")
+	case len(r.Run) > 0 && (r.Port < 1 || r.Port > math.MaxUint16):
+		f.add("requests.port", "write the port to which the command sends its requests, from 1 to %d", math.MaxUint16)
+	case len(r.Run) == 0 && (r.Port != 0 || r.Dir != ""):
+		f.add("requests", "port and dir belong to run; leave them out")
+	case len(r.Send) > 0:
+		checkRequests("requests.send", r.Send, t.namesSavedBySetup(), setupTemplateScope, f)
+	}
+}
+
+var changePattern = lazyregexp.New(`^((insert|update|delete|truncate) \S.*|message)$`)
+
+func checkRoutes(t Target, f *problemList) {
+	if t.Requests == nil {
+		if len(t.Routes) > 0 {
+			f.add("routes", "nothing sends these requests; name your test command: requests: {run: [npm, run, e2e], port: 3000}")
+		}
+		return
+	}
+	checkRequestSource(t, f)
+	checkNoKeysOfOrders(t.Manifest, f)
+	for _, name := range slices.Sorted(maps.Keys(t.Routes)) {
+		key := yamlfile.JoinKey("routes", name)
+		for i, change := range t.Routes[name].Decides {
+			if !changePattern.MatchString(change) {
+				f.add(fmt.Sprintf("%s.decides[%d]", key, i), "%q is no change; write insert, update or delete, and a table", change)
+			}
+		}
+		for i, line := range t.Routes[name].Owes {
+			if err := checkOwed(t, line); err != nil {
+				f.add(fmt.Sprintf("%s.owes[%d]", key, i), "%v", err)
+			}
+		}
+	}
+}
+
+// checkNoKeysOfOrders refuses the keys that no trial of a route would read.
+func checkNoKeysOfOrders(m Manifest, f *problemList) {
+	if !HasOnlyRoutes(m) {
+		return
+	}
+	keys := []manifestKeyPresence{
+		{"committed", m.Committed != ""}, {"pending", m.Pending != ""}, {"operations", len(m.Operations) > 0}, {"state", m.State != nil},
+		{"limits.gives-up", m.Limits.GivesUp != ""}, {"event", m.Event != EventRules{Format: m.Event.Format}},
+	}
+	for _, c := range ConsumersOf(m) {
+		keys = append(keys, manifestKeyPresence{c.Key + ".applied", c.Applied != ""}, manifestKeyPresence{c.Key + ".effects", len(c.effectLines()) > 0})
+	}
+	for _, key := range keysThatAreSet(keys) {
+		f.add(key, "the key is about the orders of app.place, and this manifest has only routes; leave it out, or add app.place")
+	}
+}
+
+func checkOwed(t Target, line string) error {
+	owed, err := ParseOwed(line)
+	switch name := owed.Destination(); {
+	case err != nil:
+		return err
+	case strings.TrimSpace(owed.Type) == "":
+		return fmt.Errorf("%q names no message; write its type, such as order.placed", line)
+	case name != "" && t.Destinations[name].Kind == "":
+		return fmt.Errorf("there is no destination %q; %s", name, yamlfile.SuggestName(name, DestinationNames(t.Manifest)))
+	case owed.Program == "":
+		return nil
+	case !slices.ContainsFunc(StartedConsumers(t.Manifest), func(c ConsumerProgram) bool { return c.Key == string(owed.Program) }):
+		return fmt.Errorf("there is no consumer %q; write consumer or consumers.NAME after the arrow", owed.Program)
+	}
+	return checkEffect(t, owed.Effect.String())
+}

@@ -1,0 +1,121 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+)
+
+const routeRunPrefix = "route "
+
+// RouteRun returns the fault-free run that sends one recorded request.
+func RouteRun(s TargetShape, route string) Run {
+	s.Orders, s.CanRollBackOrders = 1, false
+	run := Runs(s)[0]
+	run.Name, run.Scenario.Route = routeRunPrefix+route, route
+	return run
+}
+
+// RunsWith returns [Runs], after the named run if that is one of a route.
+func RunsWith(s TargetShape, name string) []Run {
+	if route, isRouteRun := RouteOfRun(name); isRouteRun {
+		return append([]Run{RouteRun(s, route)}, Runs(s)...)
+	}
+	return Runs(s)
+}
+
+// RouteOfRun is the inverse of [RouteRun].
+func RouteOfRun(name string) (route string, isRouteRun bool) {
+	return strings.CutPrefix(name, routeRunPrefix)
+}
+
+// routePlan gives a route the faults at its own code: the request, the sending of each output, and the handlers. One route of each
+// relay also gets all that a stepwise run of one order would.
+func routePlan(rec Recording, o Options) RunPlan {
+	stepwise := rec
+	stepwise.Run.Name, o.HasSingleOrder, o.UsesChains, o.SharesStarts = RunStepwise, true, false, false
+	run, p := parseForOptions(stepwise, o), RunPlan{Recording: rec}
+	cells := withSuspectsFirst(ownCellsOfRoute(run, o), run, o)
+	if slices.Contains(o.RoutesForRelays, rec.Run.Scenario.Route) {
+		ofRelay := ForRun(stepwise, o)
+		cells, p.CellsLeft = append(cells, ofRelay.Cells...), ofRelay.CellsLeft
+	} else {
+		cells = slices.DeleteFunc(cells, func(c Cell) bool { return c.Rank == rankLikely }) // the relay's claim
+	}
+	isPlanned := map[string]bool{}
+	for _, c := range WithoutChains(cells...) {
+		if c.RunName = rec.Run.Name; hasOneOrder(c.Scenario) && !isPlanned[c.String()] {
+			p.Cells, isPlanned[c.String()] = append(p.Cells, c), true
+		}
+	}
+	return p
+}
+
+func hasOneOrder(s scenario.Scenario) bool {
+	placed, aborted := s.Orders()
+	return len(placed)+len(aborted) == 1
+}
+
+func ownCellsOfRoute(run *parsedRun, o Options) []Cell {
+	token, d := firstOrder(run.Scenario.Workload[0]), newCellBuilder(run, o)
+	ofRequest := firstAndLastOfEachSeries(run.appExchangesOf(token, 0))
+	publishes := firstAndLastOfEachSeries(lists.Keep(run.exchanges, func(e *history.Exchange) bool { return e.IsPublish() && e.HasOrder(token) }))
+	var ofHandlers history.Exchanges
+	for _, step := range run.completedSteps(run.stepsOfCall(token)) {
+		if step.Kind == eventpath.Effect || step.Last().Role() == faults.Consumer && !o.Quick {
+			ofHandlers = append(ofHandlers, step.Exchanges...)
+		}
+	}
+	if ofHandlers = firstAndLastOfEachSeries(ofHandlers); o.Quick {
+		d.addQuickCellsOfRoute(ofRequest, slices.Concat(publishes, ofHandlers))
+	} else {
+		d.addAppCells(slices.Concat(ofRequest, publishes, ofHandlers))
+	}
+	for i, c := range d.cells {
+		at := run.exchanges[run.exchangeIndexOf(*c.Fault.At)]
+		d.cells[i].MayNotRecur = !makesLastingChange(at) && !at.Writes()
+	}
+	return d.cells
+}
+
+// addQuickCellsOfRoute adds a kill after each lasting change of the route's own code, and makes each of its outputs fail once.
+// Each cell costs a start of all processes.
+func (d *cellBuilder) addQuickCellsOfRoute(ofRequest, later history.Exchanges) {
+	for _, e := range slices.Concat(ofRequest, later) {
+		isOfRequest := slices.Contains(ofRequest, e)
+		if makesLastingChange(e) && (isOfRequest || e.Role() == faults.Consumer) {
+			d.addQuickKill(e)
+		}
+		if e.IsPublish() || makesLastingChange(e) && !isOfRequest {
+			d.addQuickCut(e, e.Moments()[0])
+		}
+	}
+	// The last write is usually the outbox row, whose error the request must not swallow.
+	if writes := lists.Keep(ofRequest, (*history.Exchange).Writes); len(writes) > 0 {
+		refusals := refusalChooser{d.run, d.options}.withEveryRefusal(writes[len(writes)-1])
+		d.addRefusals(refusals[:min(1, len(refusals))]...)
+	}
+}
+
+// firstAndLastOfEachSeries keeps the cells of a bulk request from growing with its rows.
+func firstAndLastOfEachSeries(all history.Exchanges) history.Exchanges {
+	const maxFirst = 3
+	type series struct {
+		history.Series
+		of faults.Access
+	}
+	total, seen := map[series]int{}, map[series]int{}
+	for _, e := range all {
+		total[series{e.Series(), e.Of}]++
+	}
+	return lists.Keep(all, func(e *history.Exchange) bool {
+		key := series{e.Series(), e.Of}
+		seen[key]++
+		return seen[key] <= maxFirst || seen[key] == total[key]
+	})
+}

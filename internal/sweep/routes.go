@@ -1,0 +1,217 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Routes is what the manifest's requests have shown. It is zero for a manifest without that key.
+type Routes struct {
+	// Judged are the routes that owe something, in the order of the requests. At most one of them can be repeated.
+	Judged []*trial.Route
+	// Unjudged are those that may owe something, and get no trial.
+	Unjudged []UnjudgedRoute
+	// Silent names the writing routes without an output. Notes say what else is not tested, and Doubts why the run cannot pass.
+	Silent, Notes, Doubts []string
+}
+
+// UnjudgedRoute is a route with the reason why it has no verdict.
+type UnjudgedRoute struct{ Name, Why string }
+
+// routeState holds the routes of a run.
+type routeState struct {
+	Routes
+	// lead plays the scenarios that name no route. It is nil if the manifest has an order of its own.
+	lead *trial.Route
+	// whyLeftOutByRun has the fault-free runs that did not repeat what was learned.
+	whyLeftOutByRun sync.Map
+}
+
+// UseRoutes must be called before the first trial.
+func (r *Run) UseRoutes(routes Routes) {
+	r.routes.Routes = routes
+	if manifest.HasOnlyRoutes(r.Target.Manifest) && len(routes.Judged) > 0 {
+		r.routes.lead = routes.Judged[max(0, slices.IndexFunc(routes.Judged, func(x *trial.Route) bool { return x.Repeated != nil }))]
+		r.Baselines.defaultRoute = r.routes.lead.Name
+	}
+	for _, text := range routes.Notes {
+		r.notes.add(properties.Note{Text: text})
+	}
+}
+
+// RequestObserver is a [Job] that can play the manifest's requests.
+type RequestObserver interface {
+	ObserveRequests(ctx context.Context, state *trial.State, use trial.Observer) error
+}
+
+// OnJobs calls do n times, on as many jobs as the machine has room for. The error is [trial.ErrGivenUp] once the budget has ended.
+func (r *Run) OnJobs(ctx context.Context, n int, do func(ctx context.Context, job RequestObserver, i int) error) error {
+	return parallel.Times(ctx, r.Pool, n, func(ctx context.Context, worker, i int) error {
+		job, canObserve := r.Pool.jobOfWorker(worker).(RequestObserver)
+		if !canObserve || NewBudget(r.Options.Budget, r.startedAt).isUsedUp() {
+			return trial.ErrGivenUp
+		}
+		return do(ctx, job, i)
+	})
+}
+
+// routeOf returns the route that plays the scenario, or nil.
+func (r *Run) routeOf(s scenario.Scenario) *trial.Route {
+	if s.Route == "" {
+		return r.routes.lead
+	}
+	if i := slices.IndexFunc(r.routes.Judged, func(x *trial.Route) bool { return x.Name == s.Route }); i >= 0 {
+		return r.routes.Judged[i]
+	}
+	return nil
+}
+
+// whyNotApplicable says why the scenario cannot run with this target and these servers, or returns "".
+func (r *Run) whyNotApplicable(s scenario.Scenario) string {
+	return cmp.Or(r.whyRouteDoesNotFit(s), r.Pool.Jobs[0].WhyNotApplicable(s))
+}
+
+func (r *Run) whyRouteDoesNotFit(s scenario.Scenario) string {
+	if route := r.routeOf(s); route != nil {
+		return trial.WhyRouteDoesNotFit(route, s)
+	}
+	if s.Route == "" && !manifest.HasOnlyRoutes(r.Target.Manifest) {
+		return ""
+	}
+	for _, u := range r.routes.Unjudged {
+		if u.Name == s.Route || s.Route == "" {
+			return u.Name + " is not judged, because " + u.Why
+		}
+	}
+	return "no request of the manifest has the route " + s.Route + " and an output; " + yamlfile.SuggestName(s.Route, slices.Sorted(maps.Keys(r.Target.Routes)))
+}
+
+// hasOrder reports whether some request can be sent again and again, as batches, races and incidents need it.
+func (r *Run) hasOrder() bool {
+	_, hasFailed := r.routes.whyLeftOutByRun.Load(plan.RunStepwise)
+	lead := r.routes.lead
+	isRepeated := lead != nil && lead.Repeated != nil && !hasFailed
+	return isRepeated || !manifest.HasOnlyRoutes(r.Target.Manifest)
+}
+
+const whyNoOrder = "no route can be repeated with fresh values"
+
+// withRouteRuns returns the runs of the orders, if there are orders, and then one for each route.
+func (r *Run) withRouteRuns(ofOrders []plan.Run) (runs []plan.Run) {
+	for _, run := range ofOrders {
+		if run.Scenario.Route = r.Baselines.defaultRoute; r.hasOrder() {
+			runs = append(runs, run)
+		}
+	}
+	if len(r.Options.Incidents) > 0 {
+		return runs
+	}
+	for _, route := range r.routes.Judged {
+		runs = append(runs, plan.RouteRun(TargetShape(r.Target, 1), route.Name))
+	}
+	return runs
+}
+
+// routesForRelays returns one route for each way out of the service that the orders do not take.
+func (r *Run) routesForRelays() (names []string) {
+	isTested := map[string]bool{}
+	if lead := r.routes.lead; lead != nil {
+		isTested[lead.Relay()] = r.hasOrder()
+	}
+	for _, route := range r.routes.Judged {
+		if !isTested[route.Relay()] && route.HasRelay() {
+			names, isTested[route.Relay()] = append(names, route.Name), true
+		}
+	}
+	return names
+}
+
+// whyRunIsLeftOut returns a reason if a fault-free trial of a route has not repeated what was learned. That is no bug of the target,
+// and the other routes go on.
+func (r *Run) whyRunIsLeftOut(run plan.Run, t triage.Trial, err error) string {
+	route := r.routeOf(run.Scenario)
+	_, isRouteRun := plan.RouteOfRun(run.Name)
+	switch failure, isTargetErr := errors.AsType[*trial.TargetError](err); {
+	case route == nil:
+	case isTargetErr:
+		return "without any fault, " + strings.TrimSpace(failure.Instance+" "+failure.What)
+	case err != nil || t.InfraErr != nil:
+	case t.Judgement.Verdict == properties.UnknownResult:
+		return "without any fault, " + t.WhyUnknown()
+	case (isRouteRun || run.Name == plan.RunStepwise) && !route.HasLostOutput:
+		return describeOtherFootprint(t.Judgement)
+	}
+	return ""
+}
+
+func describeOtherFootprint(j properties.Judgement) string {
+	for _, p := range j.Results {
+		isLearned := slices.Contains([]string{properties.NoLostEvent, properties.NoGhostEvent, properties.AppliedOnce}, p.Property)
+		if isLearned && len(p.Violations) > 0 {
+			return "it did something else the second time: " + p.Violations[0].Summary
+		}
+	}
+	return ""
+}
+
+// leaveOut keeps a run from getting cells.
+func (rec *Recorder) leaveOut(run plan.Run, why string) {
+	if rec.run.routes.whyLeftOutByRun.Store(run.Name, why); plan.CellsOfRun(run.Name) != "" || run.Name == plan.RunRaces {
+		rec.run.notes.add(properties.Note{Text: fmt.Sprintf("The %s run of %s is left out: %s.", run.Name, run.Scenario.Route, why)})
+	}
+}
+
+func (r *Run) whyLeftOut(runName string) string {
+	why, _ := r.routes.whyLeftOutByRun.Load(runName)
+	text, _ := why.(string)
+	return text
+}
+
+// addRoutes adds a line for each route to the result, and the reasons why they keep it from passing.
+func (r *Run) addRoutes(out *report.Result) {
+	cellsByRoute := map[string]int{}
+	for _, c := range r.coverage.singleFaultCells {
+		if status := r.coverage.cellByName[c.String()].Status; status == report.Exercised || status == report.Violated {
+			cellsByRoute[c.Scenario.Route]++
+		}
+	}
+	for _, route := range r.routes.Judged {
+		entry, why := route.Entry(), r.whyLeftOut(plan.RouteRun(plan.TargetShape{}, route.Name).Name)
+		if cellsByRoute[route.Name] == 0 && r.hasTriedAllFaults(*out) {
+			why = cmp.Or(why, "no fault fired during its request")
+		}
+		out.Routes = append(out.Routes, report.Route{Name: route.Name, Decides: entry.Decides, Owes: entry.Owes, Cells: cellsByRoute[route.Name], WhyUnjudged: why, LeftOut: route.LeftOut})
+	}
+	for _, u := range r.routes.Unjudged {
+		out.Routes = append(out.Routes, report.Route{Name: u.Name, WhyUnjudged: u.Why})
+	}
+	for _, route := range out.Routes {
+		if route.WhyUnjudged != "" {
+			out.Why = append(out.Why, route.Name+" is not judged: "+route.WhyUnjudged)
+		}
+	}
+	out.SilentRoutes, out.Why, out.HasNoOrder = r.routes.Silent, append(out.Why, r.routes.Doubts...), !r.hasOrder()
+}
+
+// hasTriedAllFaults reports whether the run has passed all its cells, and no option has narrowed them.
+func (r *Run) hasTriedAllFaults(out report.Result) bool {
+	isNarrowed := r.Options.Faults != nil || r.Options.PointFilter != "" || out.Shard != nil
+	hasPassed := out.Verdict == properties.Pass && out.Complete() && r.coverage.hasTestedCell()
+	return hasPassed && !isNarrowed
+}

@@ -1,0 +1,177 @@
+package ledger
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/servers/database"
+)
+
+// This file fills the ledger of requests from the commit log, for a trial of a route.
+
+// RouteLog follows the calls of a route through the commits. It is safe for concurrent use.
+type RouteLog struct {
+	Route *route.Route
+
+	mu sync.Mutex
+	// attribution covers the first commitCount commits.
+	attribution *route.Attribution
+	commitCount int
+	hasOutput   bool
+	notDue      map[string][]string
+}
+
+// NotDue returns [history.Operation.NotDue] at the last reading.
+func (l *RouteLog) NotDue(token string) []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.notDue[token]
+}
+
+// parsedLog keeps the rows of the commits so far, so that each is parsed only once.
+type parsedLog struct {
+	mu           sync.Mutex
+	tableByName  map[string]*outboxrow.Table
+	rowsByCommit map[int64][]outboxrow.Change
+}
+
+func (c *CommitLog) readAll(ctx context.Context) ([]database.Commit, error) {
+	c.reading.Lock()
+	defer c.reading.Unlock()
+	return database.AllCommits(ctx, c.DB)
+}
+
+// RawCommits returns the commits with the columns of their rows. Finding their authors takes a pass over the history.
+func (c *CommitLog) RawCommits(ctx context.Context, withAuthors bool) ([]route.Commit, error) {
+	decoded, err := c.readAll(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return c.toRawCommits(ctx, decoded, withAuthors)
+}
+
+func (c *CommitLog) toRawCommits(ctx context.Context, decoded []database.Commit, withAuthors bool) (_ []route.Commit, err error) {
+	commits := make([]route.Commit, len(decoded))
+	for i, tx := range decoded {
+		commits[i].At = c.Recorder.TimeSinceTrialStart(tx.CommittedAt)
+		if commits[i].Changes, err = c.parsed.rowsOf(ctx, database.Of(c.DB, tx.Owner), tx); err != nil {
+			return nil, err
+		}
+	}
+	if withAuthors {
+		for i, tx := range c.MatchToExchanges(history.NewView(c.Recorder.History()), decoded) {
+			commits[i].Instance, commits[i].Program = tx.CommittedBy.Instance(), tx.CommittedBy.Program()
+		}
+	}
+	return commits, nil
+}
+
+func (p *parsedLog) rowsOf(ctx context.Context, db database.Database, tx database.Commit) (rows []outboxrow.Change, _ error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.rowsByCommit == nil {
+		p.rowsByCommit, p.tableByName = map[int64][]outboxrow.Change{}, map[string]*outboxrow.Table{}
+	}
+	// After a failover, another commit may have the same position.
+	if known := p.rowsByCommit[tx.Position]; slices.EqualFunc(known, tx.Changes, func(a, b outboxrow.Change) bool { return a.Text == b.Text }) {
+		return known, nil
+	}
+	for _, change := range tx.Changes {
+		name := history.TableIn(tx.Owner, change.SQLName)
+		if p.tableByName[name] == nil {
+			tables, err := db.Tables(ctx)
+			if err != nil {
+				return nil, err
+			}
+			p.tableByName[name] = &outboxrow.Table{Name: change.SQLName, BareName: change.Table} // it may have been dropped
+			for _, t := range tables {
+				p.tableByName[history.TableIn(tx.Owner, t.SQLName)] = t.Definition()
+			}
+		}
+		rows = append(rows, change.In(p.tableByName[name]))
+	}
+	p.rowsByCommit[tx.Position] = rows
+	return rows, nil
+}
+
+// CallsIn returns the calls of a history. The app may work on one without an answer for ever.
+func CallsIn(h []history.Event) (calls []route.Call) {
+	indexByToken := map[string]int{}
+	for _, e := range h {
+		if e.Call != nil {
+			indexByToken[e.Call.Order] = len(calls)
+			calls = append(calls, route.Call{Token: e.Call.Order, Instance: e.Call.Instance, SentAt: e.At, AnsweredAt: math.MaxInt64})
+		} else if e.Answer != nil && e.Answer.Outcome != history.Unknown {
+			calls[indexByToken[e.Answer.Order]].AnsweredAt = e.At
+		}
+	}
+	return calls
+}
+
+func (c *CommitLog) attribute(ctx context.Context, decoded []database.Commit) (*route.Attribution, error) {
+	commits, err := c.toRawCommits(ctx, decoded, true)
+	return c.Route.Route.Attribute(CallsIn(c.Recorder.History()), commits), err
+}
+
+// attributeRowsOfRoute is [CommitLog.attributeRows] for rows that have no token.
+func (c *CommitLog) attributeRowsOfRoute(ctx context.Context, decoded []database.Commit, commits []history.Commit, printed [][]outboxrow.Change) error {
+	a, err := c.attribute(ctx, decoded)
+	for i, tokens := range a.CallByRow {
+		for j, token := range tokens {
+			if printed[i][j].Orders = nil; token != "" {
+				printed[i][j].Orders = []string{token}
+			}
+		}
+		commits[i].Call = a.CallByCommit[i]
+		commits[i].Rows, commits[i].Others = splitChanges(printed[i])
+	}
+	return err
+}
+
+// committedCallsOfRoute takes the place of the committed query.
+func (r *Reader) committedCallsOfRoute(ctx context.Context) (rows Rows, _ error) {
+	l := r.Commits.Route
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	decoded, err := r.Commits.readAll(ctx)
+	if err == nil && (l.attribution == nil || len(decoded) != l.commitCount) {
+		l.commitCount = len(decoded)
+		l.attribution, err = r.Commits.attribute(ctx, decoded)
+	}
+	if err != nil {
+		l.attribution = nil
+		return nil, err
+	}
+	for name, token := range l.attribution.CallByName {
+		r.orders.addName(name, token)
+	}
+	l.notDue = map[string][]string{}
+	for _, call := range CallsIn(r.Recorder.History()) {
+		if l.attribution.IsCommitted(call.Token) {
+			l.notDue[call.Token] = l.attribution.NotDue(call.Token, l.hasOutput)
+			rows = append(rows, history.Row{Order: call.Token, NotDue: history.JoinTypes(l.notDue[call.Token])})
+		}
+	}
+	return rows, nil
+}
+
+// prepareReadingOfRoute makes the log show each commit that the server has answered. Unlike a query, it may lag behind.
+func (r *Reader) prepareReadingOfRoute(ctx context.Context) error {
+	if r.Commits == nil || r.Commits.Route == nil {
+		return nil
+	}
+	l := r.Commits.Route
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.hasOutput = l.hasOutput || len(r.LastSnapshot.BrokerLog) > 0
+	if r.isRefreshing {
+		return nil
+	}
+	l.attribution = nil // the replies have since shown who committed what
+	return r.DB.FlushCommits(ctx)
+}

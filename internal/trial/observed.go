@@ -1,0 +1,98 @@
+package trial
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/ledger"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/wire"
+)
+
+// maxObservedMessages limits the memory for a service that publishes without a pause.
+const maxObservedMessages = 50_000
+
+// Observed is a live trial that keeps the contents of its messages.
+type Observed struct {
+	*Live
+
+	mu              sync.Mutex
+	sent, delivered []route.Message
+}
+
+func (o *Observed) start(ctx context.Context, l *Live) error {
+	o.mu.Lock()
+	o.Live, o.sent, o.delivered = l, nil, nil
+	o.mu.Unlock()
+	l.BeginSchedule()
+	return l.Start(ctx, faults.Roles()...)
+}
+
+func (o *Observed) observe(seen wire.Observation) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if seen.Event.Message == nil || o.Live == nil || len(o.sent)+len(o.delivered) >= maxObservedMessages {
+		return
+	}
+	hasArrived := seen.Kind == wire.Push || seen.Kind == wire.Reply
+	if recorder.IsPublish(seen) {
+		o.sent = append(o.sent, o.messageOf(seen))
+	} else if hasArrived && label.KindOf(seen.Label).MayDeliver() {
+		o.delivered = append(o.delivered, o.messageOf(seen))
+	}
+}
+
+func (o *Observed) messageOf(seen wire.Observation) route.Message {
+	l := o.trial.launcher
+	reader, at := o.trial.ledgers.EventReader, route.Destination{Kind: l.Stack.Broker.Descriptor().Kind}
+	for _, d := range l.Destinations {
+		if d.Server == seen.Link.Server {
+			reader, at = d.EventReader, route.Destination{Name: d.Server.DestinationName(), Kind: d.Kind()}
+		}
+	}
+	return route.Message{Message: reader.Decode(recorder.MessageOf(seen.Event.Message)), Destination: at, Program: faults.Role(seen.Link.Role), At: o.Elapsed()}
+}
+
+// Activity returns what the service has done since a time. Finding the authors of the commits takes a pass over the history.
+func (o *Observed) Activity(ctx context.Context, since time.Duration, withAuthors bool) (route.Activity, error) {
+	commits, err := o.trial.commitLog.RawCommits(ctx, withAuthors)
+	a := route.Activity{Commits: lists.Keep(commits, func(c route.Commit) bool { return c.At >= since }), CallsByProgram: map[faults.Role][]footprint.Call{}}
+	for _, program := range manifest.Programs(o.trial.launcher.Target.Manifest, faults.Consumer) {
+		a.CallsByProgram[program] = slices.DeleteFunc(o.CallsOf(program), func(c footprint.Call) bool { return c.At < since })
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	isNew := func(m route.Message) bool { return m.At >= since }
+	a.Sent, a.Delivered = lists.Keep(o.sent, isNew), lists.Keep(o.delivered, isNew)
+	return a, err
+}
+
+// Calls returns those of [Live.Place].
+func (o *Observed) Calls() []route.Call { return ledger.CallsIn(o.History()) }
+
+// TrafficCount grows with each commit and each message.
+func (o *Observed) TrafficCount() int {
+	count := o.trial.recorder.LedgerChangeCount()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return count + len(o.sent)
+}
+
+// Pause skips at most one step if the service is idle, and otherwise lets it work for a moment.
+func (o *Observed) Pause(ctx context.Context, step time.Duration) error {
+	const moment = 10 * time.Millisecond
+	if hasSkipped, err := o.SkipIfIdle(ctx, step); hasSkipped || err != nil {
+		return cmp.Or(err, o.Err())
+	}
+	return cmp.Or(wait.Sleep(ctx, moment), o.Err())
+}

@@ -1,0 +1,102 @@
+package trial
+
+import (
+	"context"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/ledger"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Route is a recorded request, with the state in which it was sent.
+type Route struct {
+	*route.Route
+	// Repeated is nil unless the request was seen to work again with fresh values.
+	Repeated *route.Route
+	State    *State
+	// Saved holds the values that the request takes from earlier answers.
+	Saved map[string]string
+}
+
+// withTarget calls use with a job that has the same servers and processes, and other keys about what they owe.
+func (j *Job) withTarget(t targets.Target, use func(*Job) (Outcome, error)) (Outcome, error) {
+	other := *j
+	other.launcher, other.cannotBeJudged, other.used = j.launcher.For(t), nil, usedDatabase{isRead: true}
+	defer func() { j.startedTrialCount, j.latestLogsDir = other.startedTrialCount, other.latestLogsDir }()
+	return use(&other)
+}
+
+// executeRoute sends the recorded bytes if the scenario has one order, and otherwise gives each order fresh values.
+func (j *Job) executeRoute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o Options) (Outcome, error) {
+	placed, _ := s.Orders()
+	r := o.Route.Route
+	if len(placed) > 1 {
+		r = o.Route.Repeated
+	}
+	s.Route = r.Name
+	o.State, o.SharedSetup, o.ReadsControls, o.Learned.Outbox = o.Route.State, nil, false, r.Outbox
+	return j.withTarget(r.Target(j.launcher.Target), func(j *Job) (Outcome, error) {
+		j.eventReader = manifest.ReaderWith(j.eventReader, r.Reader(route.Destination{Kind: brokers.Kind(j.launcher.Target.Broker.Kind)}, placed[0]))
+		for _, d := range j.launcher.Destinations {
+			d.EventReader = manifest.ReaderWith(d.EventReader, r.Reader(route.Destination{Name: d.Server.DestinationName(), Kind: d.Kind()}, placed[0]))
+		}
+		return j.executeWithAcceptedLogin(ctx, func() *trial { return &trial{scenario: s, baseline: baseline, options: o, route: r} })
+	})
+}
+
+// useRoute makes the commit log the source of the ledger of requests.
+func (t *trial) useRoute() {
+	t.commitLog.Route, t.commitLog.OrderTable = &ledger.RouteLog{Route: t.route}, t.route.First.Table
+	t.commitLog.Operations.MayAnswerWithoutCommit = !t.route.PromisesCommit
+	t.prober.HasNoExtraOrder = !t.route.IsRepeated
+	t.instances.UseSetupValues(t.options.Route.Saved)
+}
+
+// writeNotDue tells the rules how far each call of a route has got in the end.
+func (t *trial) writeNotDue(e properties.Event) {
+	if t.route != nil && e.Call != nil && e.Call.Operation != nil {
+		e.Call.Operation.NotDue = t.commitLog.Route.NotDue(e.Call.Order)
+	}
+}
+
+// WhyRouteDoesNotFit says why a route cannot play the scenario, or returns "".
+func WhyRouteDoesNotFit(r *Route, s scenario.Scenario) string {
+	placed, aborted := s.Orders()
+	switch {
+	case len(placed) == 0 || len(aborted)+len(s.Operations()) > 0:
+		return "the workload of a route only places orders"
+	case len(placed) > 1 && r.Repeated == nil:
+		return "it has several orders, and " + r.Name + " cannot be repeated with fresh values"
+	case len(s.PoisonOrders()) > 0 || s.Watch != "":
+		return "a poison order and the alarm need an order's token, which only app.place gives"
+	}
+	for _, segment := range s.All() {
+		for _, step := range segment.Workload {
+			if len(step.Together) > 0 {
+				return "two requests at once to one instance need an order's token, which only app.place gives"
+			}
+		}
+	}
+	return ""
+}
+
+// Observer operates a live trial of the manifest's requests.
+type Observer func(context.Context, *Observed) error
+
+// ObserveRequests is [Job.RunLiveFrom] for the key requests. All processes are ready when it calls use.
+func (j *Job) ObserveRequests(ctx context.Context, state *State, use Observer) error {
+	_, err := j.withTarget(manifest.WithoutOrders(j.launcher.Target), func(j *Job) (Outcome, error) {
+		o := &Observed{}
+		return j.RunLiveFrom(ctx, state, o.observe, func(ctx context.Context, l *Live) error {
+			if err := o.start(ctx, l); err != nil {
+				return err
+			}
+			return use(ctx, o)
+		})
+	})
+	return err
+}
