@@ -31,6 +31,8 @@ type (
 	Ready          = manifest.Ready          // how the harness detects that a role is ready
 	App            = manifest.App            // the role that writes orders
 	Request        = manifest.Request        // an HTTP request, a gRPC call or a command
+	Requests       = manifest.Requests       // where the owner's requests come from
+	Route          = manifest.Route          // what one kind of those requests owes
 	Operation      = manifest.Operation      // something else that a client does to an order
 	EventState     = manifest.EventState     // how far an earlier event may have come before an operation
 	ClockKind      = manifest.ClockKind      // whether trials skip idle time

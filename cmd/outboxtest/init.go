@@ -65,6 +65,10 @@ orders, and watches: which row holds an order, which row is written with it, whi
 message names it, and which value stays the same in a duplicate. Further requests,
 such as a payment or a cancellation, become operations.
 
+With --record, it takes the requests that you or your tests send instead. Each kind
+that leads to an event, a call or a mail becomes a route, and is tested as it was
+sent. See docs/guides/recording.md.
+
 It writes what it saw into a manifest, marks what it could not see, and then does
 what outboxtest run --quick does. On Linux the service runs in a network of its own,
 so it keeps its usual addresses and can reach no other host.
@@ -89,7 +93,7 @@ see. docs/guides/init.md has the details.`,
 	set.StringVar(&c.manifestFileName, "file", usualManifestName, "write the manifest to the file `NAME` in the folder")
 	set.StringVar(&c.targetName, "name", "", "call the target `NAME` (default: the name of the folder)")
 	set.BoolVar(&c.overwriteManifest, "force", false, "overwrite an existing manifest")
-	set.BoolVar(&c.updatesManifest, "update", false, "write the events and effects that the service has now into the existing manifest, and keep its other lines")
+	set.BoolVar(&c.updatesManifest, "update", false, "write the routes, events and effects that the service has now into the existing manifest, and keep its other lines")
 	set.BoolVar(&c.acceptAllProposals, "yes", false, "ask nothing, and accept what init proposes")
 	set.BoolVar(&c.records, "record", false, "offer the service at its usual port, and take the requests that you send until Enter, or those of a command after --")
 	set.IntVar(&c.recordOptions.Port, "record-port", 0, "with --record, offer the service at `PORT` instead")
