@@ -108,6 +108,9 @@ func (c *coverage) sortRows(runNames []string) {
 		if r.firstFault != "" {
 			return len(runNames)
 		}
+		if i := slices.Index(runNames, r.runName); i >= 0 { // the name of a route has slashes of its own
+			return i
+		}
 		recorded, _, _ := strings.Cut(r.runName, "/") // each operation has rows of its own
 		return slices.Index(runNames, recorded)
 	}

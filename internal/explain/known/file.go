@@ -37,6 +37,8 @@ type List struct {
 // fault.
 type Entry struct {
 	Property string `yaml:"property"`
+	// Route is the only route that the entry excuses. Without it, the entry is about the manifest's own orders.
+	Route string `yaml:"route,omitempty"`
 	// Outcome is the worst outcome that the entry accepts. It is empty if the violation is not about a missing event or
 	// effect, and in the entries of releases that had no outcomes.
 	Outcome properties.Delivery `yaml:"outcome,omitempty"`

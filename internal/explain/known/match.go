@@ -14,7 +14,7 @@ import (
 // matchesViolation reports whether the entry describes the given violation. It compares causes instead of faults
 // where possible. One bug causes violations at dozens of fault points, and these points differ from run to run.
 func (e Entry) matchesViolation(property string, s report.Sighting, isQuick bool) bool {
-	if !e.coversOutcome(property, s.Outcome) {
+	if e.Route != s.Route || !e.coversOutcome(property, s.Outcome) {
 		return false
 	}
 	if e.Cause != "" && s.Cause != "" {
@@ -115,9 +115,9 @@ func (l *List) Accept(r report.Result, reason string) int {
 			if !p.Claimed || slices.ContainsFunc(l.Known, func(e Entry) bool { return e.matchesViolation(p.Name, s.Sighting, r.Quick != nil) }) {
 				continue
 			}
-			i := slices.IndexFunc(added, func(e Entry) bool { return e.Property == p.Name && e.Cause == s.Cause && e.Outcome == s.Outcome })
+			i := slices.IndexFunc(added, func(e Entry) bool { return e.Property == p.Name && e.isOfSameKindAs(s.Sighting) })
 			if i < 0 {
-				i, added = len(added), append(added, Entry{Property: p.Name, Outcome: s.Outcome, Cause: s.Cause, Reason: strings.Join(strings.Fields(reason), " ")})
+				i, added = len(added), append(added, Entry{Property: p.Name, Route: s.Route, Outcome: s.Outcome, Cause: s.Cause, Reason: strings.Join(strings.Fields(reason), " ")})
 			}
 			added[i].Faults = append(added[i].Faults, s.Fault)
 			slices.Sort(added[i].Faults)
@@ -125,6 +125,15 @@ func (l *List) Accept(r report.Result, reason string) int {
 	}
 	l.Known = append(l.Known, added...)
 	return len(added)
+}
+
+func (e Entry) isOfSameKindAs(s report.Sighting) bool {
+	return e.Route == s.Route && e.Cause == s.Cause && e.Outcome == s.Outcome
+}
+
+// isRouteTestedBy is true for an entry without a route.
+func (e Entry) isRouteTestedBy(r report.Result) bool {
+	return e.Route == "" || slices.ContainsFunc(r.Routes, func(x report.Route) bool { return x.Name == e.Route && x.WhyUnjudged == "" && x.Cells > 0 })
 }
 
 // Mark copies each entry's reason to the violations that match the entry. If a complete sweep found no violation
@@ -139,7 +148,7 @@ func (l *List) Mark(r *report.Result) {
 				}
 			}
 		}
-		if !seen && e.wasFullyTestedBy(*r) {
+		if !seen && e.isRouteTestedBy(*r) && e.wasFullyTestedBy(*r) {
 			r.Gone = append(r.Gone, fmt.Sprintf("entry %d, %s (%s)", n+1, strings.TrimSpace(e.Property+" "+e.Cause), e.Reason))
 		}
 	}

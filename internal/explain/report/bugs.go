@@ -97,11 +97,14 @@ type orderSighting struct {
 }
 
 func (f Finding) sighting() orderSighting {
-	return orderSighting{Sighting{Fault: f.Fault, Cause: f.causeName(), Outcome: f.Outcome}, f.Order}
+	return orderSighting{Sighting{Fault: f.Fault, Cause: f.causeName(), Outcome: f.Outcome, Route: f.Route}, f.Order}
 }
 
 // MayShareRoot reports whether [Bugs] could group two violations, of which only the sighting and the order are known yet.
 func MayShareRoot(a, b Violation) bool {
+	if a.Sighting.isInOtherRouteThan(b.Sighting) {
+		return false
+	}
 	if a.Sighting.Cause == "" && a.Sighting.Outcome != b.Sighting.Outcome { // without a cause, only the symptom tells bugs apart
 		return false
 	}
@@ -118,7 +121,7 @@ func (f Finding) sharesRootWith(other Finding) bool {
 	switch {
 	case f.Property.knownFailureReason(f.Violation) != other.Property.knownFailureReason(other.Violation):
 		return false
-	case f.hasOtherLinesThan(other), f.sighting().hitsOtherCodeThan(other.sighting().Sighting):
+	case f.isInOtherRouteThan(other), f.hasOtherLinesThan(other), f.sighting().hitsOtherCodeThan(other.sighting().Sighting):
 		return false
 	case f.causeName() == "" || other.causeName() == "":
 		return f.symptom() == other.symptom() || f.isOtherViewOf(other)
@@ -136,7 +139,7 @@ var numberedWordPattern = lazyregexp.New(`[\w.-]*\d[\w.-]*`)
 
 // symptom describes the violation without its orders, ids, counts and times.
 func (f Finding) symptom() string {
-	return f.Property.Name + " " + numberedWordPattern.ReplaceAllString(ViolationTitle(f.Violation), "N")
+	return f.Property.Name + " " + numberedWordPattern.ReplaceAllString(summaryWithOutcome(f.Violation), "N")
 }
 
 func operationOf(order string) string {
@@ -215,7 +218,7 @@ func causesInRequests() []string {
 func (b Bug) explains(property string, s Sighting) bool {
 	seen := Sighting{Fault: s.Fault, Outcome: s.Outcome}
 	return slices.ContainsFunc(b.findings(), func(f Finding) bool {
-		isAlike := areRelatedCauses(f.causeName(), s.Cause) && !f.sighting().hitsOtherCodeThan(seen)
+		isAlike := areRelatedCauses(f.causeName(), s.Cause) && !f.sighting().hitsOtherCodeThan(seen) && !f.sighting().isInOtherRouteThan(s)
 		return f.Property.Name == property && (f.Sighting == s || isAlike)
 	})
 }
@@ -253,7 +256,7 @@ func unreplayedCauses(r Result, bugs []Bug) (names []string) {
 		for _, s := range p.Seen {
 			isNewFailure := p.Claimed && s.Known == "" && s.Cause != ""
 			if isNewFailure && countExplanations(bugs, p.Name, s.Sighting) == 0 {
-				names = append(names, s.Cause)
+				names = append(names, withRoute(s.Route, s.Cause))
 			}
 		}
 	}

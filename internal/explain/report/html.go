@@ -36,6 +36,8 @@ type htmlPageData struct {
 	Verdicts                              []htmlPageVerdict
 	Reasons, KnownLines, NoteTexts        []string
 	ScopeLines, LeftOutLines              []string
+	ShownRoutes                           []shownRoute
+	RouteRemarks                          []string
 	ShownPath                             shownPath
 	Bugs, UnclaimedViolations             []htmlPageViolation
 	BugCounts                             string
@@ -79,6 +81,7 @@ func WriteHTML(w io.Writer, r Result) error {
 		CommandName: r.commandName(), QuickLine: QuickLine(r), LongOutageLine: LongOutageLine(r), ServicesLine: ServicesLine(r.Services), ShownIncidents: r.shownIncidents(),
 		Reasons: UnknownReasons(r), BugCounts: r.describeBugCounts(), TimeShares: activityTimeShares(r.Time),
 		ScopeLines: slices.Concat(furtherTrialLines(r), varyingEventsLines(r)), LeftOutLines: UnjudgedProcessLines(r), ShownPath: r.showPath(),
+		ShownRoutes: r.showRoutes(), RouteRemarks: r.routeRemarks(),
 		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
 	}
@@ -184,7 +187,7 @@ func newHTMLMatrix(r Result, cases []htmlPageViolation) htmlMatrix {
 					if c.Status != Violated {
 						explainsSign = v.Property.Warning
 					}
-					return explainsSign && strings.HasSuffix(v.Sighting.Fault, fault)
+					return explainsSign && row.mayBeOfRoute(v.Route) && strings.HasSuffix(v.Sighting.Fault, fault)
 				})
 			}
 			line = append(line, slices.Index(t.columns, t.columnForCell(c)), number(c.Moment), number(c.Fault), number(sign), number(c.Reason), shown)

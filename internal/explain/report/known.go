@@ -20,6 +20,8 @@ type Sighting struct {
 	Cause string `json:"cause,omitempty"`
 	// Outcome says what became of the missing event or effect, if the violation is about one.
 	Outcome properties.Delivery `json:"outcome,omitempty"`
+	// Route names the recorded request that the trial sent, if it sent one.
+	Route string `json:"route,omitempty"`
 }
 
 // NewSighting returns the [Sighting] that identifies a violation, given the one-line text of its fault and its
@@ -110,7 +112,7 @@ func KnownFailureLines(r Result) (lines []string) {
 				if s.Outcome != "" {
 					name += " (" + string(s.Outcome) + ")"
 				}
-				lines = append(lines, Wrap("", appendReason(fmt.Sprintf("not on the known list: %s by %s", name, s.Fault), s.Cause))...)
+				lines = append(lines, Wrap("", appendReason(fmt.Sprintf("not on the known list: %s by %s", withRoute(s.Route, name), s.Fault), s.Cause))...)
 			}
 		}
 	}

@@ -36,6 +36,8 @@ func Merge(parts []Result, from []string) (Result, error) {
 	out.BuiltinConsumer, out.NotStarted, out.UnjudgedSubscribers = first.BuiltinConsumer, first.NotStarted, first.UnjudgedSubscribers
 	out.Services, out.Path, out.Operations = first.Services, mergePaths(parts), mergeOperations(parts)
 	out.Clock, out.Hops = mergeClocks(parts), mergeHops(parts)
+	out.Routes, out.SilentRoutes = mergeRoutes(parts), first.SilentRoutes
+	out.HasNoOrder = slices.ContainsFunc(parts, func(p Result) bool { return p.HasNoOrder })
 	out.Notes, out.Crashes = mergeNotes(parts)
 	out.Quick, out.Incidents = mergeQuick(parts), mergeIncidents(parts)
 	out.RunsNotRecorded, out.WhyNotRecorded = mergeUnrecordedRuns(parts)
@@ -225,10 +227,10 @@ func mergeProperties(into, from []Property) []Property {
 func withoutDuplicateFaults(more []More, violations []Violation) (list []More) {
 	listed := map[string]bool{}
 	for _, v := range violations {
-		listed[generalizeFault(v.Fault)] = true
+		listed[withRoute(v.Route, generalizeFault(v.Fault))] = true
 	}
 	for _, m := range more {
-		if kind := generalizeFault(m.Fault); !listed[kind] {
+		if kind := withRoute(m.Route, generalizeFault(m.Fault)); !listed[kind] {
 			listed[kind] = true
 			list = append(list, m)
 		}
@@ -236,13 +238,13 @@ func withoutDuplicateFaults(more []More, violations []Violation) (list []More) {
 	return list
 }
 
-// addOrMergeViolation adds a violation to the list. If the list already has a violation with the same outcome,
+// addOrMergeViolation adds a violation to the list. If the list already has a violation with the same route and outcome,
 // and with the same fault according to [generalizeFault], the two violations are merged. The merge keeps the violation
 // that has places, or else reproduces more often, and adds up the two cell counts.
 func addOrMergeViolation(list []Violation, v Violation) []Violation {
-	kind := generalizeFault(v.Fault)
+	kind := withRoute(v.Route, generalizeFault(v.Fault))
 	i := slices.IndexFunc(list, func(joined Violation) bool {
-		return generalizeFault(joined.Fault) == kind && joined.Outcome == v.Outcome && joined.Incident == v.Incident
+		return withRoute(joined.Route, generalizeFault(joined.Fault)) == kind && joined.Outcome == v.Outcome && joined.Incident == v.Incident
 	})
 	if i < 0 {
 		return append(list, v)

@@ -52,8 +52,10 @@ func noFaultFired(r Result) bool {
 	return r.Points.Exercised == 0 && (r.Explored == nil || r.Explored.Struck == 0)
 }
 
-// ViolationTitle returns the violation's summary, preceded by its outcome if it has one.
-func ViolationTitle(v Violation) string {
+// ViolationTitle returns the violation's summary, preceded by its route and its outcome if it has them.
+func ViolationTitle(v Violation) string { return withRoute(v.Route, summaryWithOutcome(v)) }
+
+func summaryWithOutcome(v Violation) string {
 	if v.Outcome == "" {
 		return v.Summary
 	}

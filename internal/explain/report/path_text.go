@@ -70,10 +70,13 @@ func PathLines(r Result) []string {
 
 // HopLines returns an indented table of the hops. It shortens the widest of its columns until the table fits the screen.
 func HopLines(r Result) []string {
+	return fittedTableLines(r.showPath().rows)
+}
+
+func fittedTableLines(rows func(widest int) [][]string) []string {
 	const narrowestColumn = 12
-	p := r.showPath()
 	for widest := 36; ; widest-- {
-		lines := tableLines(p.rows(widest))
+		lines := tableLines(rows(widest))
 		if widest == narrowestColumn || !slices.ContainsFunc(lines, func(line string) bool { return utf8.RuneCountInString(line) > maxLineWidth }) {
 			return lines
 		}

@@ -169,6 +169,8 @@ type Property struct {
 
 // More is a violation that one trial showed, and that was not replayed.
 type More struct {
+	// Route names the recorded request that the trial sent, if it sent one.
+	Route string `json:"route,omitempty"`
 	Fault string `json:"fault"`
 	// Command is the shell command that replays the violation. It is empty if the scenario cannot be written as
 	// one command.
@@ -189,6 +191,8 @@ type Violation struct {
 	Story *story.Story `json:"story,omitempty"`
 	// Places are the exchanges between which the bug lies, in their order. No verdict depends on them.
 	Places []Place `json:"places,omitempty"`
+	// Route names the recorded request that the trial sent, if it sent one.
+	Route string `json:"route,omitempty"`
 	// Hop names the hop at which the event ended or went wrong, if the history shows it. No verdict depends on it.
 	Hop string `json:"hop,omitempty"`
 	// Point is where the fault fired, or "no fault" if the violation needed none.

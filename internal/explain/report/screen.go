@@ -16,6 +16,7 @@ func WriteScreen(w io.Writer, r Result, color bool, lastLines ...string) error {
 	lines := slices.Concat([]string{headline}, BugLines(r, color), paragraphs(
 		slices.Concat(DoubtLines(r), r.nextStepLines()),
 		slices.Concat(r.testedLines(), r.incidentStatusLines()),
+		r.routeLines(),
 		PathLines(r),
 		slices.Concat(RemarkLines(r), r.untestedLines(), lastLines),
 	))
@@ -48,7 +49,7 @@ func (r Result) describeBugCounts() string {
 			parts = append(parts, countWithNoun(n, noun))
 		}
 	}
-	return verb + strings.Join(parts, " and ")
+	return verb + strings.Join(parts, " and ") + r.describeRouteCount()
 }
 
 func (r Result) describeEffort() string {

@@ -39,7 +39,7 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 	for _, line := range furtherTrialLines(r) {
 		writeParagraph(&b, "", line)
 	}
-	writeLines(&b, paragraphs(PathLines(r), stepLines(r.Path)))
+	writeLines(&b, paragraphs(r.routeLines(), PathLines(r), stepLines(r.Path)))
 	if line := r.DescribeOperations(); line != "" {
 		b.WriteString("\n")
 		writeLines(&b, Wrap("", line))
@@ -124,7 +124,7 @@ func writeUnreplayedFaults(b *bytes.Buffer, more []More) {
 			writeLines(b, Wrap("    ", fmt.Sprintf("and %d more: --json has them all", len(more)-i)))
 			break
 		}
-		writeLines(b, Wrap("    ", replaceControlChars(cmp.Or(m.Command, m.Fault))))
+		writeLines(b, Wrap("    ", replaceControlChars(cmp.Or(m.Command, withRoute(m.Route, m.Fault)))))
 	}
 }
 

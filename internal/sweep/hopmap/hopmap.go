@@ -19,7 +19,8 @@ type Map []step
 // step is a step with the hop that it belongs to.
 type step struct {
 	plan.PathStep
-	hop report.Hop
+	hop   report.Hop
+	route string
 }
 
 // New reads a stepwise run. The map of a zero recording is empty.
@@ -29,9 +30,9 @@ func New(rec plan.Recording, m manifest.Manifest) (path Map) {
 	}
 	var steps []eventpath.Step
 	for _, s := range plan.Path(rec) {
-		path, steps = append(path, step{PathStep: s}), append(steps, s.Step)
+		path, steps = append(path, step{PathStep: s, route: rec.Run.Scenario.Route}), append(steps, s.Step)
 	}
-	names := namer{manifest: m, trial: history.NewView(rec.History).Trial}
+	names := namer{manifest: m, route: rec.Run.Scenario.Route, trial: history.NewView(rec.History).Trial}
 	for _, h := range eventpath.Hops(steps) {
 		described := names.describe(h)
 		for i, s := range steps {
@@ -86,7 +87,9 @@ func (path Map) hopOfCell(c plan.Cell) string {
 	}
 	isAlike := func(x *history.Exchange) bool { return x.Label == history.SeriesOf(*at).Label && x.Of == at.Of }
 	return path.narrowDown(
-		func(s step) bool { return s.Last().Link.Role == at.Link.Role },
+		func(s step) bool {
+			return s.Last().Link.Role == at.Link.Role && s.route == cmp.Or(c.Scenario.Route, s.route)
+		},
 		func(s step) bool { return s.Last().Link.Server == at.Link.Server },
 		func(s step) bool { return s.isHitBy(c) || s.Exchanges.Any(isAlike) },
 		func(s step) bool { return s.isHitBy(c) },

@@ -19,6 +19,7 @@ import (
 type namer struct {
 	manifest manifest.Manifest
 	trial    *history.Trial
+	route    string
 	// written has the tables that the earlier hops have changed.
 	written []string
 }
@@ -57,6 +58,9 @@ func (n *namer) inputOf(h eventpath.Hop) string {
 
 // requests counts the other operations too, because their faults and bugs are shown at the same hop.
 func (n *namer) requests() string {
+	if n.route != "" {
+		return n.route
+	}
 	name := "a request"
 	if place := n.manifest.App.Place; len(place) > 0 {
 		name, _, _ = strings.Cut(place[len(place)-1].Name(), "?") // a query may hold a key

@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/sweep/shrink"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -39,7 +40,7 @@ func (f *Findings) HasViolationForSameFaults(s scenario.Scenario) bool {
 }
 
 // faultSignature describes a scenario's faults without their occurrence numbers. A fault at the same statement of
-// another order shows the same bug, so it gets the same signature.
+// another order shows the same bug, so it gets the same signature. Another route is other code.
 func faultSignature(s scenario.Scenario) string {
 	var kinds []string
 	for _, f := range s.AllFaults() {
@@ -58,7 +59,19 @@ func faultSignature(s scenario.Scenario) string {
 			kinds = append(kinds, operations...)
 		}
 	}
-	return cmp.Or(strings.Join(kinds, " and "), noFault)
+	return keyInRoute(s.Route, cmp.Or(strings.Join(kinds, " and "), noFault))
+}
+
+func keyInRoute(route, key string) string {
+	if route == "" {
+		return key
+	}
+	return key + " in " + route
+}
+
+// findingsOf returns the findings of a property in one route. The caller holds the lock.
+func (f *Findings) findingsOf(property, route string) []*finding {
+	return lists.Keep(f.allFindings, func(x *finding) bool { return x.property == property && x.reportEntry.Route == route })
 }
 
 // findViolationBySingleFault returns a known violation of the property that one of the scenario's faults reproduces on its
@@ -66,8 +79,8 @@ func faultSignature(s scenario.Scenario) string {
 func (f *Findings) findViolationBySingleFault(property string, s scenario.Scenario) *report.Violation {
 	for _, fault := range s.AllFaults() {
 		key := faultKey(fault)
-		for _, x := range f.allFindings {
-			if x.property == property && x.failedInEveryReplay() && key != "" && x.singleFaultKey == key {
+		for _, x := range f.findingsOf(property, s.Route) {
+			if x.failedInEveryReplay() && key != "" && x.singleFaultKey == key {
 				return x.reportEntry
 			}
 		}
@@ -108,13 +121,13 @@ func (f *Findings) isWellKnown(property string, s scenario.Scenario, random bool
 }
 
 // hasEnoughFindings reports whether faults on one of the scenario's roles have caused [Findings.TriagedPerRole] reliable
-// violations of the property. Violations from cells and violations from random scenarios are counted separately.
+// violations of the property in its route. Violations from cells and violations from random scenarios are counted separately.
 // Once the answer is true, it stays true. The caller holds the lock.
 func (f *Findings) hasEnoughFindings(property string, s scenario.Scenario, random bool) bool {
 	return slices.ContainsFunc(faultedRoles(s), func(role faults.Role) bool {
 		n := 0
-		for _, x := range f.allFindings {
-			if x.property == property && x.isFromRandomScenario == random && x.isShrinkingDone && x.failedInEveryReplay() && slices.Contains(x.faultedRoles, role) {
+		for _, x := range f.findingsOf(property, s.Route) {
+			if x.isFromRandomScenario == random && x.isShrinkingDone && x.failedInEveryReplay() && slices.Contains(x.faultedRoles, role) {
 				n++
 			}
 		}
@@ -126,7 +139,7 @@ func (f *Findings) hasEnoughFindings(property string, s scenario.Scenario, rando
 // [Trial.signature]. The caller holds the lock.
 func (f *Findings) addUntriagedViolation(property string, t Trial, command string) {
 	if kind := t.signature(); !f.hasUntriagedViolation(property, kind) {
-		f.untriagedByProperty[property] = append(f.untriagedByProperty[property], untriagedViolation{kind, report.More{Fault: faults.FormatFaults(t.Scenario.AllFaults()), Command: command}})
+		f.untriagedByProperty[property] = append(f.untriagedByProperty[property], untriagedViolation{kind, report.More{Route: t.Scenario.Route, Fault: faults.FormatFaults(t.Scenario.AllFaults()), Command: command}})
 	}
 }
 
@@ -170,7 +183,7 @@ func (f *Findings) HasSeenChainViolations(chain Trial) bool {
 			return false
 		}
 		first := report.NewSighting(chain.describeFaultsNearOrder(p.Violations[0].Order), "")
-		return !slices.ContainsFunc(f.faultsAndCausesByProperty[p.Property], func(s report.Seen) bool { return s.Fault == first.Fault })
+		return !slices.ContainsFunc(f.faultsAndCausesByProperty[p.Property], func(s report.Seen) bool { return s.Fault == first.Fault && s.Route == chain.Scenario.Route })
 	})
 }
 

@@ -171,7 +171,7 @@ func (v explainedViolation) sightingIn(t Trial) report.Sighting {
 		cause = v.story.Cause.Name
 	}
 	sighting := report.NewSighting(t.describeFaultsNearOrder(v.Order), cause)
-	sighting.Outcome = v.Outcome
+	sighting.Outcome, sighting.Route = v.Outcome, t.Scenario.Route
 	return sighting
 }
 
@@ -189,7 +189,7 @@ func (tr *Triager) reportEntryIfNewViolation(property string, seen report.Violat
 	known := f.violationBySignature[key]
 	// If the property already fails without any fault, this violation is not new. The exception is a cell that
 	// violates a claimed property: only the runs that passed get cells, so its fault has caused the violation.
-	faultFree := f.violationBySignature[property+" "+noFault]
+	faultFree := f.violationBySignature[property+" "+keyInRoute(t.Scenario.Route, noFault)]
 	if known == nil && faultFree != nil && faultFree.Reproduced.Failed > 0 && (t.IsRandom || !f.isPropertyClaimed[property]) {
 		known = faultFree
 	}
@@ -212,7 +212,7 @@ func (tr *Triager) reportEntryIfNewViolation(property string, seen report.Violat
 	case hasEnough && !isFirstHazardLoss && !isFailedVariant:
 		f.addUntriagedViolation(property, t, tr.Executor.ReplayCommand(t.Scenario))
 	default:
-		f.violationBySignature[key] = &report.Violation{Cells: 1}
+		f.violationBySignature[key] = &report.Violation{Cells: 1, Route: t.Scenario.Route}
 		f.proofs = append(f.proofs, proof{property, seen, f.violationBySignature[key]})
 		return f.violationBySignature[key]
 	}

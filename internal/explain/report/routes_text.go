@@ -1,0 +1,126 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// shownRoute is a route as the text and the page show it.
+type shownRoute struct {
+	Route
+	Count, Verdict string
+	isJudged       bool
+}
+
+func withRoute(route, text string) string {
+	if route == "" {
+		return text
+	}
+	return route + ": " + text
+}
+
+func (r Result) showRoutes() (list []shownRoute) {
+	for _, route := range r.Routes {
+		violation := r.describeWorstViolationIn(route.Name)
+		isJudged := route.WhyUnjudged == "" && (route.Cells > 0 || violation != "")
+		verdict := "no bug seen" // some of its trials may be missing, or have no verdict
+		if !isJudged {
+			verdict = "not judged"
+		} else if r.Verdict == properties.Pass {
+			verdict = "pass"
+		}
+		list = append(list, shownRoute{route, countWithNoun(route.Cells, "fault"), cmp.Or(violation, verdict), isJudged})
+	}
+	return list
+}
+
+// findingsIn includes the violations that were not replayed, so that their route does not look clean.
+func (r Result) findingsIn(route string) (list []Finding) {
+	for _, p := range r.Properties {
+		for _, v := range p.Violations {
+			list = append(list, Finding{v, p})
+		}
+		for _, s := range p.Seen {
+			list = append(list, Finding{Violation{Route: s.Route, Outcome: s.Outcome, Sighting: s.Sighting}, p})
+		}
+	}
+	return slices.DeleteFunc(list, func(f Finding) bool { return f.Route != route || f.severity() == onlyInforms })
+}
+
+// describeWorstViolationIn returns a text such as "lost: payments.py:41", or "".
+func (r Result) describeWorstViolationIn(route string) string {
+	found := r.findingsIn(route)
+	if len(found) == 0 {
+		return ""
+	}
+	f := slices.MinFunc(found, compareAsExample)
+	text := cmp.Or(string(f.Outcome), "bug")
+	switch {
+	case f.severity() == knownFailure:
+		text = "known bug"
+	case f.severity() == onlyWarns:
+		text = "warning"
+	case f.Property.Name == properties.NoGhostEvent:
+		text = "ghost"
+	}
+	for _, p := range f.Places {
+		if len(p.Lines) > 0 {
+			return fmt.Sprintf("%s: %s:%d", text, filepath.Base(p.Lines[0].File), p.Lines[0].Number)
+		}
+	}
+	return text
+}
+
+// describeRouteCount continues the count of the bugs.
+func (r Result) describeRouteCount() string {
+	if len(r.Routes) == 0 {
+		return ""
+	}
+	judged := slices.DeleteFunc(r.showRoutes(), func(s shownRoute) bool { return !s.isJudged })
+	count := fmt.Sprintf("%d of %s", len(judged), countWithNoun(len(r.Routes), "route"))
+	if r.Verdict == properties.UnknownResult { // "no verdict in 11 of 12 routes" would say the opposite
+		return ", with " + count + " judged"
+	}
+	return " in " + count
+}
+
+// routeLines never shortens a name, because routes often differ only at their ends.
+func (r Result) routeLines() []string {
+	shown := r.showRoutes()
+	table := fittedTableLines(func(widest int) (rows [][]string) {
+		for _, s := range shown {
+			rows = append(rows, []string{s.Name, "-> " + truncate(cmp.Or(listWithin(s.Owes, widest), "?"), widest), s.Count, s.Verdict})
+		}
+		return rows
+	})
+	if lines := append(table, wrapEach("  ", r.routeRemarks()...)...); len(lines) > 0 {
+		return append([]string{"Routes:"}, lines...)
+	}
+	return nil
+}
+
+// routeRemarks says what the table of routes does not cover.
+func (r Result) routeRemarks() (texts []string) {
+	for _, route := range r.Routes {
+		if route.WhyUnjudged != "" {
+			texts = append(texts, fmt.Sprintf("not judged: %s (%s)", route.Name, route.WhyUnjudged))
+		}
+	}
+	if len(r.SilentRoutes) > 0 {
+		texts = append(texts, "no output seen: "+strings.Join(r.SilentRoutes, ", "))
+	}
+	for _, route := range r.Routes {
+		if len(route.LeftOut) > 0 {
+			texts = append(texts, "left out of "+route.Name+": "+strings.Join(route.LeftOut, "; "))
+		}
+	}
+	if r.HasNoOrder {
+		texts = append(texts, "left out: batches and races, because no route can be repeated with fresh values")
+	}
+	return texts
+}
