@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
@@ -92,11 +93,30 @@ func (d *decider) candidates() []write {
 	})
 }
 
+var auditNamePattern = lazyregexp.New(`(?i)audit|(^|_)(logs?|history)$`)
+
+// withoutAuditRows leaves out each row that only reports on another of the writes. It shares that one's key with the event.
+func (d *decider) withoutAuditRows(writes []write) []write {
+	if len(d.stated) > 0 {
+		return writes
+	}
+	isAudit := func(w write) bool { return w.Adds() && auditNamePattern.MatchName(w.Table) }
+	isKey := map[string]bool{}
+	for _, w := range lists.Keep(writes, func(w write) bool { return !isAudit(w) }) {
+		for _, key := range keysOf(w.Change) {
+			isKey[key] = true
+		}
+	}
+	return lists.Keep(writes, func(w write) bool {
+		return !isAudit(w) || !slices.ContainsFunc(valuesOf(w.Change), func(value string) bool { return isKey[value] })
+	})
+}
+
 // decideByRow returns the write that decides for an event with an outbox row.
 func (d *decider) decideByRow(e event, row write) write {
 	candidates := d.candidates()
 	if together := lists.Keep(candidates, func(w write) bool { return w.commit == row.commit }); len(together) > 0 {
-		return likeliestIn(together, e)
+		return likeliestIn(d.withoutAuditRows(together), e)
 	}
 	if len(d.stated) == 0 {
 		// A table of messages or tasks may be what the service is about, unless its rows have a payload.
@@ -107,7 +127,7 @@ func (d *decider) decideByRow(e event, row write) write {
 	if len(candidates) == 0 {
 		return row
 	}
-	return likeliestIn(nearestCommit(candidates, row.at), e)
+	return likeliestIn(nearestCommit(d.withoutAuditRows(candidates), row.at), e)
 }
 
 // decideByTime is for an event without an outbox row. The result first is the earliest write that may justify it.
@@ -120,11 +140,21 @@ func (d *decider) decideByTime(e event, isDirect bool) (due, first write, isFoun
 	if named := lists.Keep(candidates, func(w write) bool { return e.countShared(w.Change) > 0 }); isDirect && len(named) > 0 {
 		candidates = named
 	}
-	due = likeliestIn(nearestCommit(candidates, e.At), e)
+	candidates = d.withoutAuditRows(candidates)
+	due = likeliestIn(nearestCommit(fromOwnItem(candidates, e), e.At), e)
 	if candidates[0].commit == due.commit {
 		return due, due, true
 	}
 	return due, candidates[0], true
+}
+
+// fromOwnItem leaves out the earlier items of a bulk request, which may share values such as a status with the event's own.
+func fromOwnItem(writes []write, e event) []write {
+	own := slices.IndexFunc(writes, func(w write) bool { return e.hasKeyOf(w.Change) })
+	if own < 0 {
+		return writes
+	}
+	return lists.Keep(writes, func(w write) bool { return w.Table != writes[own].Table || w.position >= writes[own].position })
 }
 
 // nearestCommit returns the writes of the last commit until that time, or else of the first one.

@@ -1,0 +1,188 @@
+package route
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+const placed, invoiced = "order.placed", "order.placed -> consumer insert invoices"
+
+func wantEqual[T comparable](t *testing.T, name string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s: got %v, want %v", name, got, want)
+	}
+}
+
+func TestTypesOfMessagesAndBatches(t *testing.T) {
+	for _, c := range []struct{ topic, body, want string }{
+		{"shop", `{"type":"paid"}`, "paid"},
+		{"shop", `{"type":"a1b2c3"}`, "shop"},
+		{"shop", `{"type":"card","event_type":"paid"}`, "paid"},
+		{"shop", `{"name":"welcome","opts":{"delay":1}}`, "welcome"},
+		{"shop", `{"name":"Ada"}`, "shop"},
+		{"shop", `[{"type":"paid"},{"type":"sent"}]`, "paid sent"},
+		{"shop", `[7,{"type":"paid"}]`, "shop"},
+		{"shop", `{"events":[{"type":"paid"},{"type":"sent"}]}`, "paid sent"},
+		{"shop", `{"lines":[{"type":"book"},{"type":"pen"}]}`, "shop"},
+		{"shop.1001", `{}`, "shop.*"},
+		{"shop.v2", `{}`, "shop.v2"},
+		{"_INBOX.a", `{"type":"paid"}`, ""},
+	} {
+		m, types := messageOf(0, c.body), []string{}
+		m.Topic = c.topic
+		for _, e := range eventsIn(m) {
+			types = append(types, e.eventType)
+		}
+		wantEqual(t, c.topic+" "+c.body, strings.Join(types, " "), c.want)
+	}
+}
+
+func TestNamesHaveNoIDs(t *testing.T) {
+	var n Namer
+	n.AddRows([]outboxrow.Change{rowOf(outboxrow.Insert, "posts", "1", "slug", "hello", "title", "drafts")})
+	for request, want := range map[string]string{
+		"POST /v2/orders/17/cancel?key=a":   "POST /v2/orders/{id}/cancel",
+		"PUT /posts/hello":                  "PUT /posts/{id}",
+		"PUT /posts/drafts":                 "PUT /posts/drafts",
+		"PUT /hello":                        "PUT /hello",
+		"GET /users/xKqZPwmTTrbVnLsQ":       "GET /users/{id}",
+		"GET /users/resend-activation-mail": "GET /users/resend-activation-mail",
+	} {
+		wantEqual(t, request, n.NameOf(manifest.Request{HTTP: request}), want)
+	}
+	wantEqual(t, "command", n.NameOf(manifest.Request{Run: []string{"bin/shop", "remind", "--key", "abc"}}), "shop remind")
+	wantEqual(t, "mutation", n.NameOf(manifest.Request{HTTP: "POST /q", Body: `{"query":"mutation { pay }"}`}), "POST /q pay")
+	wantEqual(t, "query", n.NameOf(manifest.Request{HTTP: "POST /q", Body: `{"query":"query { pay }"}`}), "POST /q")
+}
+
+func TestBackgroundTellsTimersFromRelays(t *testing.T) {
+	for name, c := range map[string]struct {
+		first, second, rest time.Duration
+		isTimer             bool
+	}{
+		"timer":      {time.Second, time.Minute, minRestTime, true},
+		"fast relay": {time.Second, 2 * time.Second, minRestTime, false},
+		"slow relay": {30 * time.Second, 31 * time.Second, longestUsualDelay, false},
+	} {
+		p, row := Pass{Requests: []PlayedRequest{{}}, End: 2 * time.Minute}, rowOf(outboxrow.Update, "leases", "1")
+		p.Sent = []Message{messageOf(c.first, "{}"), messageOf(c.second, "{}")}
+		p.Commits = []Commit{commitOf(c.first, faults.Relay, row), commitOf(c.second, faults.Relay, row)}
+		b := LearnBackground(p)
+		wantEqual(t, name+", change", b.Changes[changeOf(row)], c.isTimer)
+		wantEqual(t, name+", type", len(b.Types()) == 0, c.isTimer)
+		wantEqual(t, name+", rest", b.RestTime, c.rest)
+	}
+}
+
+func TestBackgroundHasWhatMostReadsCommit(t *testing.T) {
+	for secondRead, want := range map[string]bool{"GET /b": true, "GET /a": false} {
+		l := shopLesson(2)
+		reads := []PlayedRequest{{Call: l.Calls[0], Name: "GET /a", IsRead: true}, {Call: l.Calls[1], Name: secondRead, IsRead: true}}
+		b := LearnBackground(Pass{Activity: l.Activity, Requests: reads, End: time.Hour})
+		wantEqual(t, secondRead, b.Changes[Change{outboxrow.Insert, "orders"}], want)
+	}
+}
+
+func TestOnlyAConsumersOwnCommitIsItsEffect(t *testing.T) {
+	for program, want := range map[faults.Role]bool{faults.Consumer: true, faults.Relay: false} {
+		l := shopLesson(1)
+		l.Commits[1].Program = program
+		r := mustLearn(t, l)
+		wantEqual(t, string(program), slices.Contains(r.Entry().Owes, invoiced), want)
+		wantEqual(t, string(program)+", all is judged", len(r.LeftOut) == 0, want)
+	}
+}
+
+func TestARouteOwesWhatIsListed(t *testing.T) {
+	for name, c := range map[string]struct {
+		listed  []string
+		leftOut int
+		isLost  bool
+	}{
+		"the same":    {[]string{placed, invoiced}, 0, false},
+		"less":        {[]string{placed}, 1, false},
+		"nothing":     {[]string{}, 2, false},
+		"lost mail":   {[]string{placed, invoiced, "mail to smtp"}, 0, true},
+		"lost effect": {[]string{placed, placed + " -> consumer insert parcels"}, 1, true},
+	} {
+		r := mustLearn(t, shopLesson(1))
+		r.Owe(c.listed)
+		wantEqual(t, name, strings.Join(r.Entry().Owes, ", "), strings.Join(c.listed, ", "))
+		wantEqual(t, name+", left out", len(r.LeftOut), c.leftOut)
+		wantEqual(t, name+", lost", r.HasLostOutput, c.isLost)
+	}
+}
+
+func TestOnlyNewUniqueTextsBecomeFresh(t *testing.T) {
+	const uuid = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
+	for _, c := range []struct{ ref, body, want string }{
+		{"abc", `{"ref":"abc","note":"abcd"}`, `{"ref":"{{.Order}}abc","note":"abcd"}`},
+		{"a@b", "ref=a%40b", "ref={{.Order}}a%40b"},
+		{uuid, "ref=" + uuid, "ref={{.UUID}}"},
+		{"old", "ref=old", "ref=old"},
+		{"17", "ref=17", "ref=17"},
+	} {
+		l, r := shopLesson(1), Route{Request: manifest.Request{Body: c.body, Headers: map[string]string{"Idempotency-Key": "k", "Accept": "k"}}}
+		l.EarlierRows = []outboxrow.Change{rowOf(outboxrow.Insert, "users", "old")}
+		l.Commits[0].Changes[0] = rowOf(outboxrow.Insert, "orders", "1001", "ref", c.ref)
+		fresh := r.FreshRequest(l)
+		wantEqual(t, c.ref, fresh.Body, c.want)
+		wantEqual(t, "key", fresh.Headers["Idempotency-Key"], "{{.Order}}k")
+		wantEqual(t, "other header", fresh.Headers["Accept"], "k")
+	}
+}
+
+func TestARepeatNeedsTheSameCommitsAndNamedOutputs(t *testing.T) {
+	for want, edit := range map[string]func(*Lesson){
+		"":                                 func(*Lesson) {},
+		"a repeat did not commit the same": func(l *Lesson) { l.Commits = l.Commits[:2] },
+		"order.placed does not say which request it belongs to": func(l *Lesson) { l.Sent[1].Body = l.Sent[0].Body },
+	} {
+		l := shopLesson(2)
+		edit(&l)
+		r, obstacle := mustLearn(t, shopLesson(1)).Repeat(manifest.Request{}, l)
+		if wantEqual(t, "obstacle", obstacle, want); r != nil {
+			name := r.Reader(broker, "")(l.Sent[1].Message)[0].Order
+			wantEqual(t, "call", r.Attribute(l.Calls, l.Commits).CallByName[name], "o2")
+		}
+	}
+}
+
+func FuzzReader(f *testing.F) {
+	for _, body := range []string{"", "\xff[", `{"type":"paid","id":1}`, `[{"type":"paid"},{}]`} {
+		f.Add(body, false)
+		f.Add(body, true)
+	}
+	f.Fuzz(func(t *testing.T, body string, isRepeated bool) {
+		r := Route{IsRepeated: isRepeated, Outputs: []Output{{Type: "shop"}, {Type: "paid", IDFields: []string{"body:$.id"}, IsIDStored: true}}}
+		read, m := r.Reader(broker, "o1"), messageOf(0, body).Message
+		again := read(m)
+		for i, e := range read(m) {
+			if e.ID == "" || e.ID != again[i].ID || r.outputOf(e.Type) == nil {
+				t.Errorf("got %+v and %+v, want an owed type and one id", e, again[i])
+			}
+		}
+	})
+}
+
+func TestAnAuditRowAboutAnotherWriteDoesNotDecide(t *testing.T) {
+	for _, c := range []struct{ table, target, want string }{
+		{"audit_log", "1001", "insert orders"},
+		{"audit_log", placed, "insert audit_log"},
+		{"memberships", "1001", "insert memberships"},
+	} {
+		l := shopLesson(1)
+		l.Commits = []Commit{
+			commitOf(1, faults.App, rowOf(outboxrow.Insert, "orders", "1001")),
+			commitOf(2, faults.App, rowOf(outboxrow.Insert, c.table, "4001", "target", c.target)),
+		}
+		wantEqual(t, c.table+" "+c.target, strings.Join(mustLearn(t, l).Entry().Decides, ", "), c.want)
+	}
+}
