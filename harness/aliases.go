@@ -31,6 +31,7 @@ type (
 	HopKind     = eventpath.HopKind // what a hop does, whichever process does it
 	PathStep    = report.PathStep
 	Operation   = report.Operation
+	Route       = report.Route
 	Clock       = report.Clock
 	StepKind    = eventpath.Kind // what a step of the path does for the event
 	Property    = report.Property

@@ -76,7 +76,7 @@ same orders as a recorded run of outboxtest run.`,
 	set.StringVar(&c.savePath, "save", "", "write the scenario to the new file `FILE`, with points that name the transaction and the order that they are meant for")
 	set.BoolVar(&c.countsOnlyEvents, "count-only-events", false, "number the publishes as a run does, without the messages that event.when leaves out, if SCENARIO is one line")
 	set.IntVar(&c.orderCount, "orders", 3, "place `N` orders, if SCENARIO is one line")
-	set.StringVar(&c.runFlagValue, "run", plan.RunStepwise, "place the orders as the recorded run `NAME` does, if SCENARIO is one line: "+strings.Join(validRunFlagValues(), ", "))
+	set.StringVar(&c.runFlagValue, "run", plan.RunStepwise, "place the orders as the recorded run `NAME` does, if SCENARIO is one line: "+strings.Join(validRunFlagValues(), ", ")+", or one such as 'route POST /orders'")
 	return cmd
 }
 

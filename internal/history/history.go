@@ -185,6 +185,9 @@ func (t *Trial) Publisher() faults.Role {
 
 // EndsAtDestination reports whether no consumer is meant to get the trial's events, so that there are no effects to read.
 func (t *Trial) EndsAtDestination() bool {
+	if t.Route != "" {
+		return len(t.Consumers) == 0
+	}
 	return IsAtFurtherDestination(t) || brokers.Of(t.Destination).IsFinal && !slices.Contains(t.Roles, string(faults.Consumer))
 }
 

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -69,6 +70,10 @@ func (r *Run) newPlaceFinder(ctx context.Context, stepwise plan.Recording) func(
 	return func(b places.Bug) ([]report.Place, string) {
 		if b.Consumer != "" && r.Target.HasBuiltinConsumer() { // the bug is not in that consumer
 			return nil, ""
+		}
+		if ofPath := cmp.Or(stepwise.Run.Scenario.Route, r.Baselines.defaultRoute); cmp.Or(b.Scenario.Route, ofPath) != ofPath { // the hops are another route's
+			own, _ := r.Recorder.recordingOfRun(plan.RouteRun(plan.TargetShape{}, b.Scenario.Route).Name)
+			return (&places.Finder{Stepwise: own.History, Trace: finder.Trace}).Find(b), ""
 		}
 		return finder.Find(b), hops.NameOf(finder.FindHop(b))
 	}

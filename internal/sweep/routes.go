@@ -172,7 +172,8 @@ func describeOtherFootprint(j properties.Judgement) string {
 
 // leaveOut keeps a run from getting cells.
 func (rec *Recorder) leaveOut(run plan.Run, why string) {
-	if rec.run.routes.whyLeftOutByRun.Store(run.Name, why); plan.CellsOfRun(run.Name) != "" || run.Name == plan.RunRaces {
+	rec.run.routes.whyLeftOutByRun.Store(run.Name, why)
+	if _, hasOwnLine := plan.RouteOfRun(run.Name); !hasOwnLine {
 		rec.run.notes.add(properties.Note{Text: fmt.Sprintf("The %s run of %s is left out: %s.", run.Name, run.Scenario.Route, why)})
 	}
 }

@@ -69,7 +69,7 @@ func wantPhrases(t *testing.T, text string, phrases ...string) {
 }
 
 // replayInFreshClone passes the correct shop, and fails it with the tutorial's relay, which marks before it publishes.
-func replayInFreshClone(t *testing.T, dir string) {
+func replayInFreshClone(t *testing.T, dir string, needsSecrets bool) {
 	t.Helper()
 	if text := textOf(t, filepath.Join(dir, "outbox.yaml")); webshopSecret.MatchString(text) {
 		t.Errorf("the manifest has a secret:\n%s", text)
@@ -81,9 +81,11 @@ func replayInFreshClone(t *testing.T, dir string) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	replay := []string{"replay", `kill at app.0/broker "publish" #1 before`, "--target", "outbox.yaml", "--orders", "2", "--jobs", "1"}
-	wantPhrases(t, runInWebshop(t, clone, 3, replay...), "OUTBOXTEST_SECRET_")
-	for _, line := range regexp.MustCompile(`(?m)^(\w+)=(.*)$`).FindAllStringSubmatch(textOf(t, filepath.Join(dir, ".secrets.outboxtest")), -1) {
-		t.Setenv(line[1], line[2])
+	if needsSecrets {
+		wantPhrases(t, runInWebshop(t, clone, 3, replay...), "OUTBOXTEST_SECRET_")
+		for _, line := range regexp.MustCompile(`(?m)^(\w+)=(.*)$`).FindAllStringSubmatch(textOf(t, filepath.Join(dir, ".secrets.outboxtest")), -1) {
+			t.Setenv(line[1], line[2])
+		}
 	}
 	runInWebshop(t, clone, statusPass, replay...)
 	if err := os.WriteFile(filepath.Join(clone, "relay.py"), []byte(textOf(t, filepath.Join(exampleShop, "relay.py"))), 0o644); err != nil {
@@ -105,7 +107,7 @@ func TestARecordingFromChromiumWorksInAFreshClone(t *testing.T) {
 		args = append(args, "--no-sandbox")
 	}
 	wantPhrases(t, runInWebshop(t, dir, statusPass, args...), "POST /login: HTTP 303, insert sessions", "POST /orders: HTTP 303, insert orders, insert outbox", "event orders.placed")
-	replayInFreshClone(t, dir)
+	replayInFreshClone(t, dir, false) // the browser logs in again
 }
 
 func TestARecordingOnATerminalOutlivesARestart(t *testing.T) {
@@ -131,7 +133,8 @@ func TestARecordingOnATerminalOutlivesARestart(t *testing.T) {
 		t.Errorf("init ended with %d", status)
 	}
 	t.Log(x.said.get())
-	wantPhrases(t, x.said.get(), "spoke to Redis", "The service is back")
+	wantPhrases(t, x.said.get(), "spoke to Redis", "The service is back", "outbox.requests.json")
+	replayInFreshClone(t, dir, true)
 }
 
 func TestARecordingWithoutAnOrderWritesNothing(t *testing.T) {
@@ -155,7 +158,7 @@ func TestARecordingKeepsASessionFromTheDump(t *testing.T) {
 	dir, address := webshop(t)
 	runInWebshop(t, dir, statusPass, "init", "--no-quick", "--jobs", "1", "--schema", "schema.sql", "--record", "--",
 		"curl", "-s", "--noproxy", "*", address+"/orders", "-b", "sid=made-up-session-4711", "-d", "csrf=made-up-csrf-4711&reference=first")
-	replayInFreshClone(t, dir)
+	replayInFreshClone(t, dir, true)
 }
 
 func TestTheLogsOfAFailedRecordingHaveNoSecret(t *testing.T) {

@@ -19,6 +19,10 @@ func FromJudgement(j properties.Judgement, h []properties.Event) Result {
 	out := Result{Version: Version, Verdict: j.Verdict, Why: j.Why, Blame: j.Blame, Caveat: j.Caveat, Notes: AddNotes(nil, j.Notes...)}
 	out.Environment.Database = databaseOf(h)
 	out.BuiltinConsumer = len(h) > 0 && h[0].Trial != nil && slices.Equal(h[0].Trial.Consumers, []string{history.BuiltinConsumerName})
+	route := ""
+	if len(h) > 0 && h[0].Trial != nil {
+		route = h[0].Trial.Route
+	}
 	hasFired := func(kind faults.Kind) bool {
 		return slices.ContainsFunc(h, func(e properties.Event) bool {
 			return e.Fault != nil && isInjection(e) && faults.Kind(e.Fault.Do) == kind
@@ -28,7 +32,7 @@ func FromJudgement(j properties.Judgement, h []properties.Event) Result {
 		p := Property{Name: r.Property, Claimed: r.Claimed, Verdict: r.Verdict, Warning: r.Warning, Why: r.Why}
 		p.Untested = p.lacksItsFaults(hasFired)
 		for _, v := range r.Violations {
-			p.Violations = append(p.Violations, Violation{Summary: v.Summary, Order: v.Order, Outcome: v.Outcome, Evidence: v.Evidence})
+			p.Violations = append(p.Violations, Violation{Summary: v.Summary, Order: v.Order, Route: route, Outcome: v.Outcome, Evidence: v.Evidence})
 		}
 		out.Properties = append(out.Properties, p)
 	}

@@ -46,13 +46,17 @@ func UnjudgedProcessLines(r Result) (lines []string) {
 
 // isKeptByStandIn reports whether a property has passed with none of the user's consumers.
 func (r Result) isKeptByStandIn(p Property) bool {
-	return r.BuiltinConsumer && p.Name == properties.AppliedOnce && p.Verdict == properties.Pass
+	return r.lacksOwnConsumer() && p.Name == properties.AppliedOnce && p.Verdict == properties.Pass
 }
 
 // showVerdictOf is [Property.showVerdict] for one of the result's properties.
 func (r Result) showVerdictOf(p Property, isPartial bool) shownVerdict {
 	if r.isKeptByStandIn(p) {
-		return shownVerdict{"not tested", ": " + standInReason, properties.UnknownResult}
+		why := standInReason
+		if !r.BuiltinConsumer {
+			why = "no route has an effect in a consumer"
+		}
+		return shownVerdict{"not tested", ": " + why, properties.UnknownResult}
 	}
 	return p.showVerdict(r.NoFaultInjected, isPartial)
 }
@@ -64,4 +68,14 @@ func junitCasesForUnjudgedProcesses(r Result) (cases []junitCase) {
 		cases = append(cases, junitCase{Name: "every process", Skipped: newJUnitMessage("unknown", line)})
 	}
 	return cases
+}
+
+// lacksOwnConsumer reports whether no consumer of the user's could have broken applied-once.
+func (r Result) lacksOwnConsumer() bool {
+	isEffect := func(line string) bool {
+		owed, _ := manifest.ParseOwed(line) // a run writes only valid lines
+		return owed.Program != ""
+	}
+	hasOnlyRoutes := len(r.Routes) > 0 && len(r.Operations) == 0
+	return r.BuiltinConsumer || hasOnlyRoutes && !slices.ContainsFunc(r.Routes, func(x Route) bool { return slices.ContainsFunc(x.Owes, isEffect) })
 }

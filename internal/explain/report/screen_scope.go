@@ -62,7 +62,7 @@ func (r Result) untestedLines() []string {
 		}
 		return Wrap("", "Not tested: "+strings.Join(parts, "; ")+".")
 	}
-	if r.BuiltinConsumer {
+	if r.lacksOwnConsumer() {
 		parts = slices.Insert(parts, 0, "applied-once in your consumers, which init --consumer COMMAND adds")
 	}
 	if r.Events > 1 {

@@ -119,7 +119,7 @@ func (s *Stages) addStagesBefore(table string, t Trail) {
 			return r.Adds() && r.Table == table && mayBeOwn
 		})
 	})
-	if write < 0 {
+	if write < 0 || t.Entries[write].Call != "" { // what a request changes beside its outbox row is no stage
 		return
 	}
 	writer := t.Entries[write].By

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
@@ -23,6 +24,8 @@ type write struct {
 	isIncidental bool
 	// isTakenUp means that a later transaction has changed or deleted the row.
 	isTakenUp bool
+	// lastWriter is the program that has done so last.
+	lastWriter faults.Role
 }
 
 // decider holds the writes of one request.
@@ -52,6 +55,7 @@ func writesOf(l Lesson) []write {
 		}
 	}
 	for i, w := range all {
+		all[i].lastWriter = l.Commits[lastCommitOf[w.Identity()]].Program
 		all[i].isTakenUp = w.Identity() != "" && lastCommitOf[w.Identity()] > w.commit
 	}
 	end := l.Calls[0].AnsweredAt
@@ -64,7 +68,8 @@ func writesOf(l Lesson) []write {
 // outboxRowOf returns the row in which the event has waited, or nil.
 func (d *decider) outboxRowOf(e event) *write {
 	rows := lists.Keep(d.writes, func(w write) bool {
-		isOutbox := isNamedAsOutbox(w.Change) || mayHoldOutputs(w.Change) && w.isTakenUp
+		isWorkedOff := w.isTakenUp && (mayHoldOutputs(w.Change) || d.isMarkedBesideChange(w, e))
+		isOutbox := isNamedAsOutbox(w.Change) || isWorkedOff
 		return w.Adds() && w.at <= e.At && isOutbox
 	})
 	if len(rows) == 0 {
@@ -81,6 +86,13 @@ func (d *decider) outboxRowOf(e event) *write {
 	})
 	d.isTaken[best.position], d.outbox = true, appendOnce(d.outbox, best.Table)
 	return &best
+}
+
+// isMarkedBesideChange recognizes an outbox of any name: the sender marks the row, and the event is about another row of its transaction.
+func (d *decider) isMarkedBesideChange(row write, e event) bool {
+	return row.lastWriter == e.Program && slices.ContainsFunc(d.writes, func(w write) bool {
+		return w.commit == row.commit && !w.isTakenUp && e.hasPrimaryKeyOf(w.Change)
+	})
 }
 
 // candidates returns the writes that may decide.
@@ -170,9 +182,10 @@ func nearestCommit(writes []write, until time.Duration) []write {
 
 // likeliestIn chooses the write that stands for a transaction.
 func likeliestIn(commit []write, e event) write {
-	isNamed := func(w write) bool { return e.hasKeyOf(w.Change) }
-	if named := lists.Keep(commit, isNamed); len(named) > 0 {
-		commit = named
+	for _, names := range []func(outboxrow.Change) bool{e.hasKeyOf, e.hasPrimaryKeyOf} {
+		if named := lists.Keep(commit, func(w write) bool { return names(w.Change) }); len(named) > 0 {
+			commit = named
+		}
 	}
 	return commit[max(0, slices.IndexFunc(commit, func(w write) bool { return w.Adds() }))]
 }

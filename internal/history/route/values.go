@@ -54,7 +54,7 @@ func valuesOf(row outboxrow.Change) (values []string) {
 	return lists.Keep(values, func(v string) bool { return len(v) >= minNameLength && v != "true" && v != "false" })
 }
 
-// keysOf returns the values of the columns that no other row of the table has.
+// keysOf returns the values of the columns that are part of a unique index.
 func keysOf(row outboxrow.Change) (keys []string) {
 	for _, c := range row.Row {
 		if c.Value != "" && (slices.Contains(row.Definition.Key, c.Name) || slices.Contains(row.Definition.Unique, c.Name)) {
@@ -79,6 +79,12 @@ func (e event) countShared(row outboxrow.Change) int {
 // hasKeyOf reports whether the event has a key of the row, or a token that was generated for it.
 func (e event) hasKeyOf(row outboxrow.Change) bool {
 	return slices.ContainsFunc(append(keysOf(row), lists.Keep(valuesOf(row), hasGeneratedPart)...), e.has)
+}
+
+func (e event) hasPrimaryKeyOf(row outboxrow.Change) bool {
+	return slices.ContainsFunc(row.Row, func(c outboxrow.Column) bool {
+		return slices.Equal(row.Definition.Key, []string{c.Name}) && e.has(c.Value)
+	})
 }
 
 // statesOf tells a row that records a success from one that records a failure.

@@ -23,8 +23,6 @@ type Requests struct {
 	File string `yaml:"file,omitempty"`
 	// Send lists them.
 	Send []Request `yaml:"send,omitempty"`
-	// ReplaceOrders is set by [WithoutOrders].
-	ReplaceOrders bool `yaml:"-"`
 }
 
 // Route is what the manifest says about one kind of request. A run learns each key that is left out.
@@ -74,10 +72,13 @@ func (o Owed) Destination() string {
 	return name
 }
 
+// queryOfRoutes is the key committed in a result of [WithoutOrders].
+const queryOfRoutes = "SELECT 'routes' LIMIT 0"
+
 // HasOnlyRoutes reports whether the manifest describes no order, so that all requests come from the key requests.
 func HasOnlyRoutes(m Manifest) bool {
 	placesOrders := m.App.Stdio || len(m.App.Place)+len(m.App.SQL) > 0
-	return m.Requests != nil && (m.Requests.ReplaceOrders || !placesOrders)
+	return m.Requests != nil && (m.Committed == queryOfRoutes || !placesOrders)
 }
 
 // takesRequests reports whether the app listens on a port.
@@ -86,10 +87,8 @@ func (m Manifest) takesRequests() bool { return len(m.App.Place) > 0 || m.Reques
 // WithoutOrders returns a target with the key requests as the trials of its routes see it. The keys about orders get stand-ins
 // that find nothing, because the commit log and the messages themselves take their place.
 func WithoutOrders(t Target) Target {
-	t.Requests = new(*t.Requests)
-	t.Requests.ReplaceOrders = true
 	t.App.Place, t.App.AbortBy = []Request{{HTTP: "POST /"}}, nil
-	t.Committed, t.Pending, t.Limits.GivesUp, t.Operations, t.State, t.Outbox = "SELECT 1 LIMIT 0", "", "", nil, nil, nil
+	t.Committed, t.Pending, t.Limits.GivesUp, t.Operations, t.State, t.Outbox = queryOfRoutes, "", "", nil, nil, nil
 	standIn := func(own EventRules) EventRules {
 		return EventRules{Order: "topic", ID: "key", Type: "topic", Format: own.Format}
 	}

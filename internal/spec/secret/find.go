@@ -49,6 +49,7 @@ var (
 	template      = lazyregexp.New(`\{\{"\{\{"\}\}|\{\{.*?\}\}`)
 	variable      = lazyregexp.New(`\x00|^\$[A-Z_][A-Z\d_]*$|\$\{\w+|^\$\(`)
 	scheme        = lazyregexp.New(`^[A-Za-z-]+ +`)
+	loginArgument = lazyregexp.New(`^[A-Za-z][\w.@-]*:[^/\s]{6,}$`)
 	cookieValue   = lazyregexp.New(`([\w.-]+)=([^\s;]+)`)
 	urlWord       = lazyregexp.New(`(?:://([\w-]+)@|://[^/\s]*|[/=]([\w%:+-]+))`)
 )
@@ -128,6 +129,10 @@ func onlyLiterals(text string, spans []Span) []Span {
 
 // InArgument finds the secrets in a word of a command, which may be the value of the flag before it.
 func InArgument(before, word string) []Span {
+	isCookie, isLogin := before == "-b" && strings.Contains(word, "="), before == "-u" && loginArgument.MatchString(word)
+	if isCookie || isLogin { // as curl takes them
+		return onlyLiterals(withoutTemplates(word), []Span{{"login", 0, len(word)}})
+	}
 	if strings.HasPrefix(before, "--") && !strings.HasPrefix(word, "-") && !strings.Contains(before, "=") {
 		if isSecretField(before, word) {
 			return onlyLiterals(withoutTemplates(word), []Span{{before, 0, len(word)}})

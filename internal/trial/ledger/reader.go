@@ -278,7 +278,7 @@ func (r *Reader) CommittedRows(ctx context.Context) (Rows, error) {
 }
 
 func (r *Reader) queryCommittedRows(ctx context.Context) (Rows, error) {
-	if r.Commits != nil && r.Commits.Route != nil {
+	if r.isOfRoute() {
 		return r.committedCallsOfRoute(ctx)
 	}
 	rows, err := r.queryOrders(ctx, r.CommittedQuery)
@@ -418,6 +418,9 @@ func (r *Reader) readBacklog(ctx context.Context) error {
 	}
 	l.Backlog, l.RedeliveredMessageCount, l.LongestDeliveryDelay = nil, 0, max(l.LongestDeliveryDelay, deliveries.LongestRetryDelay())
 	for _, c := range consumers {
+		if r.isOfRoute() && c.Name == r.BuiltinConsumerQueue { // nobody reads it
+			continue
+		}
 		skipped := int64(deliveries.CountSkippedMessages(c))
 		b := properties.Backlog{Consumer: c.Name, Pending: int64(c.Pending) - skipped, Unacked: int64(c.AckPending), PassedOver: skipped}
 		b.Abandoned = deliveries.IsConsumerAbandoned(c, consumers) || r.setup.hasAbandoned(c, consumers)

@@ -133,6 +133,8 @@ func (c *CommitLog) attributeRowsOfRoute(ctx context.Context, decoded []database
 	return err
 }
 
+func (r *Reader) isOfRoute() bool { return r.Commits != nil && r.Commits.Route != nil }
+
 // committedCallsOfRoute takes the place of the committed query.
 func (r *Reader) committedCallsOfRoute(ctx context.Context) (rows Rows, _ error) {
 	l := r.Commits.Route
@@ -162,7 +164,7 @@ func (r *Reader) committedCallsOfRoute(ctx context.Context) (rows Rows, _ error)
 
 // prepareReadingOfRoute makes the log show each commit that the server has answered. Unlike a query, it may lag behind.
 func (r *Reader) prepareReadingOfRoute(ctx context.Context) error {
-	if r.Commits == nil || r.Commits.Route == nil {
+	if !r.isOfRoute() {
 		return nil
 	}
 	l := r.Commits.Route

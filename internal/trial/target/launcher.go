@@ -23,6 +23,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/database/engines"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/debezium"
 	"github.com/outboxtest/outboxtest/internal/trial/roles"
@@ -142,7 +143,8 @@ func (l *Launcher) BrokerLayout() broker.Layout {
 		ExchangeType: b.ExchangeType, Queues: slices.Clone(b.Queues), DeduplicationScope: b.DeduplicationScope,
 		AnswerStatus: b.Answer.Status, AnswerBody: b.Answer.Body,
 	}
-	if l.Target.HasBuiltinConsumer() {
+	// The trial of a route starts no such consumer. Its queue still stands for those of other teams, without which RabbitMQ keeps nothing.
+	if !manifest.HasOwnConsumer(l.Target.Manifest) && !brokers.Of(b.Kind).IsFinal {
 		layout.Queues, layout.BuiltinConsumerQueue = append(layout.Queues, roles.ConsumerName), roles.ConsumerName
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.QueuesAs)) {

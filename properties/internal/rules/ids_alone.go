@@ -10,7 +10,7 @@ import (
 
 // IDOnlyNote says how little applied-once has checked if the events end at their destination. Otherwise it returns "".
 func IDOnlyNote(f *facts.Facts) string {
-	if !f.Trial.EndsAtDestination() || f.Trial.HasHandlers() {
+	if !f.Trial.EndsAtDestination() || f.Trial.HasHandlers() || f.Trial.Route != "" {
 		return ""
 	}
 	return fmt.Sprintf("applied-once has checked only that each event keeps an id of its own: the events end at the %s, and the manifest has no consumer whose effects could be read", f.Noun)
