@@ -18,7 +18,7 @@ func (r *Run) Path() ([]report.Hop, []report.PathStep) {
 		return status != report.Exercised && status != report.Violated
 	})
 	rec, _ := r.Recorder.recordingOfRun(plan.RunStepwise)
-	return hopmap.New(rec, r.Target.Manifest).Describe(exercised)
+	return r.hopsOf(rec).Describe(exercised)
 }
 
 // asStepwiseRun returns a zero recording if a fault-free trial is large, or if its orders overlap, so that their paths cannot be
@@ -36,4 +36,13 @@ func asStepwiseRun(t triage.Trial) plan.Recording {
 		return plan.Recording{}
 	}
 	return plan.Recording{Run: plan.Run{Name: plan.RunStepwise, Scenario: t.Scenario}, History: t.History}
+}
+
+// hopsOf names the hops of a recording. Those of a route go by what that route owes.
+func (r *Run) hopsOf(rec plan.Recording) hopmap.Map {
+	target := r.Target
+	if route := r.routeOf(rec.Run.Scenario); route != nil {
+		target = route.Target(target)
+	}
+	return hopmap.New(rec, target.Manifest)
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/callsite"
-	"github.com/outboxtest/outboxtest/internal/sweep/hopmap"
 	"github.com/outboxtest/outboxtest/internal/sweep/places"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -66,7 +65,7 @@ func (r *Run) newPlaceFinder(ctx context.Context, stepwise plan.Recording) func(
 			return sourceLines(o.Origins.Lines(project(), x))
 		}}
 	}}
-	hops := hopmap.New(stepwise, r.Target.Manifest)
+	hops := r.hopsOf(stepwise)
 	return func(b places.Bug) ([]report.Place, string) {
 		if b.Consumer != "" && r.Target.HasBuiltinConsumer() { // the bug is not in that consumer
 			return nil, ""

@@ -15,7 +15,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/sweep/gate"
-	"github.com/outboxtest/outboxtest/internal/sweep/hopmap"
 	"github.com/outboxtest/outboxtest/internal/sweep/meaning"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -120,7 +119,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		}
 		r.Baselines.AddFaultFreeTrial(baseline)
 		stepwise = asStepwiseRun(baseline)
-		out.Hops, _ = hopmap.New(stepwise, r.Target.Manifest).Describe(nil)
+		out.Hops, _ = r.hopsOf(stepwise).Describe(nil)
 		whyUntested = unknownTypeReasons(r.Target.Manifest, baseline.History)
 		if baseline.Judgement.Verdict != properties.Fail && !slices.ContainsFunc(s.AllFaults(), meaning.MayHitBackground) {
 			baseline = triage.Trial{} // it will not be reported, and the history of a large workload would double the memory

@@ -171,6 +171,8 @@ func (n narrator) lossSentence() string {
 	}
 	if t.ledgers.nothingPending() {
 		text += "; nothing is pending"
+	} else if t.ledgers.pendingCount != nil && t.view.Trial.Route != "" {
+		text += fmt.Sprintf("; rows still pending: %d", *t.ledgers.pendingCount)
 	} else if t.ledgers.pendingCount != nil {
 		text += fmt.Sprintf("; the pending query still returns %d", *t.ledgers.pendingCount)
 	}

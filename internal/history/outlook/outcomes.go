@@ -160,7 +160,8 @@ func (v inquiryReview) delayOf(item Item) Delay {
 	case !hasArrived:
 		_, d.WasSkipped = v.fold.ledgers.newerArrivedAt(v.inquiry, item)
 		// Without a pending query and an extra order, nothing suggests that an event still waits.
-		isNowhere := v.wasNothingOwing || order.Order == "" && item.Order != ""
+		hasNoSign := order.Order == "" && item.Order != "" && v.fold.ledgers.pending == nil
+		isNowhere := v.wasNothingOwing || hasNoSign
 		if d.Outcome = history.Stuck; d.WasSkipped || isNowhere || v.isBehindSlotPosition(item) {
 			d.Outcome = history.Lost
 		}

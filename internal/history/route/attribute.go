@@ -16,6 +16,8 @@ type Attribution struct {
 	CallByRow    [][]string
 	// CallByName has the values by which the outputs of a repeated route name their calls.
 	CallByName map[string]string
+	// Pending is the number of new outbox rows that still wait.
+	Pending int64
 
 	route       *Route
 	calls       []Call
@@ -35,7 +37,7 @@ type rowsOfCall struct {
 func (r *Route) Attribute(calls []Call, commits []Commit) *Attribution {
 	a := &Attribution{
 		route: r, calls: calls, CallByName: map[string]string{}, isCommitted: map[string]bool{}, rowCounts: map[rowsOfCall]int{},
-		callByIdentity: map[string]string{}, callByKey: map[string]string{},
+		callByIdentity: map[string]string{}, callByKey: map[string]string{}, Pending: r.countPending(commits),
 	}
 	for _, c := range commits {
 		a.addCommit(c)

@@ -45,7 +45,11 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 	}
 	var firsts []write
 	for i, e := range events {
-		firsts = append(firsts, r.addDecision(d, e, rows[i], l.Calls[0])...)
+		first := r.addDecision(d, e, rows[i], l.Calls[0])
+		if len(first) > 0 && first[0].at > e.At && slices.ContainsFunc(firsts, func(w write) bool { return w.commit < first[0].commit }) {
+			r.Doubt = "sends " + e.eventType + " before the commit that it belongs to, and a ghost is judged only before the request's first change"
+		}
+		firsts = append(firsts, first...)
 	}
 	if len(firsts) == 0 { // the manifest may list an output that is gone
 		firsts = d.candidates()
@@ -55,7 +59,9 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 	}
 	r.Outputs = lists.Keep(r.Outputs, func(o Output) bool { return len(o.Due) > 0 })
 	r.Outbox, r.Changes = d.outbox, l.ownChanges()
-	r.useStoredIDs(events, rows)
+	if r.useStoredIDs(events, rows); !slices.Contains(rows, nil) {
+		r.learnMarks(l.Commits)
+	}
 	r.learnEffects(l)
 	return r, nil
 }

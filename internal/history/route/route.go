@@ -27,10 +27,14 @@ type Route struct {
 	Effects map[faults.Role]manifest.Footprint
 	// Outbox names the tables in which the outputs wait.
 	Outbox []string
+	// CountsPending means that [Attribution.Pending] counts the outputs that have yet to be sent.
+	CountsPending bool
 	// Changes lists all that the request and its hops commit.
 	Changes []Change
 	// LeftOut has a sentence for each thing that follows from the request, and is not judged.
 	LeftOut []string
+	// Doubt is set if the route may have a bug that no trial can show. It is a sentence without its subject.
+	Doubt string
 	// HasLostOutput means that the manifest lists something that no longer follows from the request.
 	HasLostOutput bool
 	// IsRepeated means that each call has fresh values, and that [Output.Name] tells their outputs apart.
@@ -38,6 +42,8 @@ type Route struct {
 
 	// listed is the argument of [Route.Owe].
 	listed []string
+	// marks are those of a row that has been sent, as [outboxrow.Row.MarksSince] lists them.
+	marks []string
 }
 
 // Change is a kind of change to a table, such as insert orders.

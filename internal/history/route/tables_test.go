@@ -186,3 +186,40 @@ func TestAnAuditRowAboutAnotherWriteDoesNotDecide(t *testing.T) {
 		wantEqual(t, c.table+" "+c.target, strings.Join(mustLearn(t, l).Entry().Decides, ", "), c.want)
 	}
 }
+
+func TestAnOutboxOfAnyNameIsKnownByItsSendersMark(t *testing.T) {
+	for marker, want := range map[faults.Role]string{faults.Relay: "flips", faults.Consumer: ""} {
+		l := shopLesson(1)
+		l.Commits = []Commit{
+			commitOf(1, faults.App, rowOf(outboxrow.Insert, "flips", "4001"), rowOf(outboxrow.Update, "orders", "1001")),
+			commitOf(time.Minute, marker, rowOf(outboxrow.Update, "flips", "4001", "done", "yes")),
+		}
+		wantEqual(t, string(marker), strings.Join(mustLearn(t, l).Outbox, ", "), want)
+	}
+}
+
+func TestALaterOutputBeforeItsCommitLeavesADoubt(t *testing.T) {
+	for committedAt, hasDoubt := range map[time.Duration]bool{3: false, 5: true} {
+		l := Lesson{Calls: []Call{{Token: "o1", AnsweredAt: 9}}}
+		l.Commits = []Commit{commitOf(1, faults.App, rowOf(outboxrow.Insert, "users", "1001")), commitOf(committedAt, faults.App, rowOf(outboxrow.Insert, "teams", "2001"))}
+		l.Sent = []Message{messageOf(2, `{"type":"joined","id":1001}`), messageOf(4, `{"type":"founded","id":2001}`)}
+		l.Sent[0].Program, l.Sent[1].Program = faults.App, faults.App
+		wantEqual(t, committedAt.String(), mustLearn(t, withBackground(l)).Doubt != "", hasDoubt)
+	}
+}
+
+func TestARowIsPendingUntilItLooksSent(t *testing.T) {
+	l := shopLesson(1)
+	added := commitOf(1, faults.App, rowOf(outboxrow.Insert, "orders", "1001"), rowOf(outboxrow.Insert, "outbox", "2001", "state", "new"))
+	endingWith := func(kind, state string) []Commit {
+		return []Commit{added, commitOf(time.Minute, faults.Relay, rowOf(kind, "outbox", "2001", "state", state))}
+	}
+	l.Commits = []Commit{added}
+	wantEqual(t, "a relay that marks nothing", mustLearn(t, l).CountsPending, false)
+	l.Commits = endingWith(outboxrow.Update, "sent")
+	r := mustLearn(t, l)
+	wantEqual(t, "a relay that marks", r.CountsPending, true)
+	wantEqual(t, "sent", r.Attribute(l.Calls, l.Commits).Pending, 0)
+	wantEqual(t, "claimed", r.Attribute(l.Calls, endingWith(outboxrow.Update, "claimed")).Pending, 1)
+	wantEqual(t, "deleted", r.Attribute(l.Calls, endingWith(outboxrow.Delete, "new")).Pending, 0)
+}

@@ -168,6 +168,9 @@ func (f *finder) add(name string, l *lesson) {
 		f.found.Notes = append(f.found.Notes, name+" sends "+r.Outputs[0].Type+" and commits nothing, so no crash can make the two disagree.")
 	default:
 		r.Name, r.Request, r.PromisesCommit = name, l.request, l.promisesCommit
+		if r.Doubt != "" {
+			f.found.Doubts = append(f.found.Doubts, name+" "+r.Doubt)
+		}
 		l.judged = &trial.Route{Route: r, State: l.stateAtRest, Saved: l.saved}
 		f.found.Judged = append(f.found.Judged, l.judged)
 	}

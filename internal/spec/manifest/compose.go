@@ -22,7 +22,8 @@ func fillRolesFromComposeFiles(t *Target, f *problemList) {
 }
 
 func fillRoleFromComposeFile(t *Target, role string, p *Process, f *problemList) {
-	needsPort := role == RoleApp && t.takesRequests() || p.Ready.Port || p.Ready.Get != ""
+	takesRequests := role == RoleApp && t.takesRequests()
+	needsPort := takesRequests || p.Ready.Port || p.Ready.Get != ""
 	if fillProcessFromComposeFile(t, role, p, needsPort, f) {
 		checkProcess(*t, role, *p, f) // the values from the compose file can be invalid too
 	}

@@ -32,6 +32,9 @@ func TestSecretsInRequestsAndCommands(t *testing.T) {
 	}
 	checkSpans(t, "«abcd»", func(word string) []Span { return InArgument("--api-key", word) })
 	checkSpans(t, "abcd", func(word string) []Span { return InArgument("--routing-key", word) })
+	for word, flag := range map[string]string{"«sid=abcd»": "-b", "0.0.0.0:8000": "-b", "«ann:made-up»": "-u", "redis://localhost": "-u"} {
+		checkSpans(t, word, func(word string) []Span { return InArgument(flag, word) })
+	}
 }
 
 func TestSecretsInAddresses(t *testing.T) {

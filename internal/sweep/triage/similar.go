@@ -127,7 +127,7 @@ func (f *Findings) hasEnoughFindings(property string, s scenario.Scenario, rando
 	return slices.ContainsFunc(faultedRoles(s), func(role faults.Role) bool {
 		n := 0
 		for _, x := range f.findingsOf(property, s.Route) {
-			if x.isFromRandomScenario == random && x.isShrinkingDone && x.failedInEveryReplay() && slices.Contains(x.faultedRoles, role) {
+			if isReliable := x.isShrinkingDone && x.failedInEveryReplay(); isReliable && x.isFromRandomScenario == random && slices.Contains(x.faultedRoles, role) {
 				n++
 			}
 		}

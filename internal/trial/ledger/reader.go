@@ -380,12 +380,18 @@ func (r *Reader) readAppliedEffects(ctx context.Context) error {
 // CountsPending reports whether the pending query says something about the trial's events. It does not while it counts old rows:
 // one of them may leave at any time, and a new one would then go unnoticed.
 func (r *Reader) CountsPending() bool {
+	if r.isOfRoute() {
+		return r.Commits.Route.Route.CountsPending
+	}
 	return r.PendingQuery != "" && (r.StuckCount == 0 || r.IsBeforeHistory)
 }
 
 // PendingCount runs the manifest's `pending` query. The result is nil unless [Reader.CountsPending], or the final
 // reading finds more rows than can be old ones.
 func (r *Reader) PendingCount(ctx context.Context) (*int64, error) {
+	if r.isOfRoute() && r.CountsPending() {
+		return r.pendingCountOfRoute(ctx)
+	}
 	if r.PendingQuery == "" || !r.CountsPending() && !r.isFinalReading() {
 		return nil, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
@@ -22,6 +23,7 @@ type RouteLog struct {
 	// attribution covers the first commitCount commits.
 	attribution *route.Attribution
 	commitCount int
+	pending     atomic.Int64
 	hasOutput   bool
 	notDue      map[string][]string
 }
@@ -152,6 +154,7 @@ func (r *Reader) committedCallsOfRoute(ctx context.Context) (rows Rows, _ error)
 	for name, token := range l.attribution.CallByName {
 		r.orders.addName(name, token)
 	}
+	l.pending.Store(l.attribution.Pending)
 	l.notDue = map[string][]string{}
 	for _, call := range CallsIn(r.Recorder.History()) {
 		if l.attribution.IsCommitted(call.Token) {
@@ -176,4 +179,13 @@ func (r *Reader) prepareReadingOfRoute(ctx context.Context) error {
 	}
 	l.attribution = nil // the replies have since shown who committed what
 	return r.DB.FlushCommits(ctx)
+}
+
+// pendingCountOfRoute reads the log only to see a row leave. A new one shows with its commit, in the same reading of the ledgers.
+func (r *Reader) pendingCountOfRoute(ctx context.Context) (_ *int64, err error) {
+	pending := &r.Commits.Route.pending
+	if pending.Load() > 0 {
+		_, err = r.committedCallsOfRoute(ctx)
+	}
+	return new(pending.Load()), err
 }
