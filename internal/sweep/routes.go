@@ -154,7 +154,8 @@ func (r *Run) whyRunIsLeftOut(run plan.Run, t triage.Trial, err error) string {
 	case err != nil || t.InfraErr != nil:
 	case t.Judgement.Verdict == properties.UnknownResult:
 		return "without any fault, " + t.WhyUnknown()
-	case (isRouteRun || run.Name == plan.RunStepwise) && !route.HasLostOutput:
+	case route.HasLostOutput:
+	case isRouteRun, run.Name == plan.RunStepwise && !route.CountsPending: // without an outbox, a repeat may owe less by design
 		return describeOtherFootprint(t.Judgement)
 	}
 	return ""

@@ -120,10 +120,16 @@ func (e event) namesOf(row outboxrow.Change) (names []Name) {
 
 // givesEachCall reports whether the route's names give each call so many of the events, and leave none over.
 func (r *Route) givesEachCall(count int, events []event, l Lesson) bool {
-	callByName, idsByCall := r.Attribute(l.Calls, l.Commits).CallByName, map[string][]string{}
+	a := r.Attribute(l.Calls, l.Commits)
+	callByName, idsByCall := a.CallByName, map[string][]string{}
 	for _, e := range events {
 		fields, _ := r.read(e, "")
 		idsByCall[callByName[fields.Order]] = appendOnce(idsByCall[callByName[fields.Order]], fields.ID)
 	}
-	return idsByCall[""] == nil && !slices.ContainsFunc(l.Calls, func(c Call) bool { return len(idsByCall[c.Token]) != count })
+	// A relay that stops after some events has a bug, and only a repeated route can show it.
+	hasStalled := r.CountsPending && a.Pending > 0 && len(idsByCall) > 1
+	return idsByCall[""] == nil && !slices.ContainsFunc(l.Calls, func(c Call) bool {
+		got := len(idsByCall[c.Token])
+		return got > count || got < count && !hasStalled
+	})
 }

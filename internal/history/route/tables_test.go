@@ -223,3 +223,12 @@ func TestARowIsPendingUntilItLooksSent(t *testing.T) {
 	wantEqual(t, "claimed", r.Attribute(l.Calls, endingWith(outboxrow.Update, "claimed")).Pending, 1)
 	wantEqual(t, "deleted", r.Attribute(l.Calls, endingWith(outboxrow.Delete, "new")).Pending, 0)
 }
+
+func TestARelayThatLeavesRowsWaitingDoesNotPreventARepeat(t *testing.T) {
+	for _, seesWaitingRows := range []bool{true, false} {
+		r, l := mustLearn(t, shopLesson(1)), shopLesson(3)
+		r.CountsPending, r.marks, l.Sent = seesWaitingRows, []string{"sent_at"}, l.Sent[:2]
+		repeated, obstacle := r.Repeat(r.Request, l)
+		wantEqual(t, "repeated, with the obstacle "+obstacle, repeated != nil, seesWaitingRows)
+	}
+}
