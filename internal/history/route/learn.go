@@ -3,7 +3,6 @@ package route
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -11,7 +10,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
@@ -151,71 +149,4 @@ func (r *Route) addDecision(d *decider, e event, row *write, call Call) []write 
 	}
 	o.Due = append(o.Due, d.decisionAt(due))
 	return []write{first}
-}
-
-// useStoredIDs names an event by the key of its outbox row if it carries that, because a consumer's inbox does so too.
-func (r *Route) useStoredIDs(events []event, rows []*write) {
-	countByRow, rulesByType := map[int]int{}, map[string][]string{}
-	for _, row := range rows {
-		if row != nil {
-			countByRow[row.position]++
-		}
-	}
-	for i, e := range events {
-		rule := ""
-		if row := rows[i]; row != nil && countByRow[row.position] == 1 {
-			rule = e.ruleWithOwnKeyOf(row.Change, events)
-		}
-		rulesByType[e.eventType] = appendOnce(rulesByType[e.eventType], rule)
-	}
-	for i, o := range r.Outputs {
-		if rules := rulesByType[o.Type]; len(rules) == 1 && rules[0] != "" && len(r.Outbox) == 1 {
-			r.Outputs[i].IDFields, r.Outputs[i].IsIDStored = rules, true
-		}
-	}
-}
-
-// ruleWithOwnKeyOf returns the field that has a key of the row which no other event has there, or "".
-func (e event) ruleWithOwnKeyOf(row outboxrow.Change, all []event) string {
-	for _, f := range e.fields {
-		hasSame := func(other event) bool { return other.valueAt(f.Rule) == f.Value }
-		isKey := slices.Contains(keysOf(row), f.Value) && len(f.Value) >= minNameLength && looksLikeID(f.Value)
-		if isKey && len(lists.Keep(all, hasSame)) == 1 {
-			return f.Rule
-		}
-	}
-	return ""
-}
-
-// learnEffects finds what each consumer commits and calls for the outputs.
-func (r *Route) learnEffects(l Lesson) {
-	r.Effects = map[faults.Role]manifest.Footprint{}
-	deliveries := map[faults.Role][]footprint.Delivery{}
-	for _, e := range eventsIn(l.Delivered...) {
-		if fields, isOwed := r.read(e, l.Calls[0].Token); isOwed {
-			got := footprint.Event{ID: fields.ID, Type: fields.Type, OrderNames: []string{fields.Order}}
-			deliveries[e.Program] = append(deliveries[e.Program], footprint.Delivery{Event: got, At: e.At})
-		}
-	}
-	for _, program := range slices.Sorted(maps.Keys(deliveries)) {
-		if program.Base() != faults.Consumer {
-			r.LeftOut = appendOnce(r.LeftOut, fmt.Sprintf("the rows that the %s commits for the messages that it takes itself", program))
-			continue
-		}
-		record := footprint.Record{Deliveries: deliveries[program], Commits: l.commitsFor(program), Calls: l.CallsByProgram[program]}
-		if learned := footprint.IgnoreLogs(footprint.Learn(record), record); len(learned) > 0 {
-			r.Effects[program] = learned
-		} else {
-			r.LeftOut = appendOnce(r.LeftOut, fmt.Sprintf("the work of %s, which showed no effect that can be counted", program))
-		}
-	}
-}
-
-func (l Lesson) commitsFor(program faults.Role) []footprint.Commit {
-	commits := []footprint.Commit{{Changes: l.EarlierRows}}
-	for _, c := range l.Commits {
-		own := lists.Keep(c.Changes, func(row outboxrow.Change) bool { return !l.Background.Changes[changeOf(row)] })
-		commits = append(commits, footprint.Commit{At: c.At, IsOwn: c.Program == program, Changes: own})
-	}
-	return commits
 }

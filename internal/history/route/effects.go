@@ -1,0 +1,46 @@
+package route
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// learnEffects finds what each consumer commits and calls for the outputs.
+func (r *Route) learnEffects(l Lesson) {
+	r.Effects = map[faults.Role]manifest.Footprint{}
+	deliveries := map[faults.Role][]footprint.Delivery{}
+	for _, e := range eventsIn(l.Delivered...) {
+		if fields, isOwed := r.read(e, l.Calls[0].Token); isOwed {
+			got := footprint.Event{ID: fields.ID, Type: fields.Type, OrderNames: []string{fields.Order}}
+			deliveries[e.Program] = append(deliveries[e.Program], footprint.Delivery{Event: got, At: e.At})
+		}
+	}
+	for _, program := range slices.Sorted(maps.Keys(deliveries)) {
+		if program.Base() != faults.Consumer {
+			r.LeftOut = appendOnce(r.LeftOut, fmt.Sprintf("the rows that the %s commits for the messages that it takes itself", program))
+			continue
+		}
+		record := footprint.Record{Deliveries: deliveries[program], Commits: l.commitsFor(program), Calls: l.CallsByProgram[program]}
+		if learned := footprint.IgnoreLogs(footprint.Learn(record), record); len(learned) > 0 {
+			r.Effects[program] = learned
+		} else {
+			r.LeftOut = appendOnce(r.LeftOut, fmt.Sprintf("the work of %s, which showed no effect that can be counted", program))
+		}
+	}
+}
+
+func (l Lesson) commitsFor(program faults.Role) []footprint.Commit {
+	commits := []footprint.Commit{{Changes: l.EarlierRows}}
+	for _, c := range l.Commits {
+		own := lists.Keep(c.Changes, func(row outboxrow.Change) bool { return !l.Background.Changes[changeOf(row)] })
+		commits = append(commits, footprint.Commit{At: c.At, IsOwn: c.Program == program, Changes: own})
+	}
+	return commits
+}
