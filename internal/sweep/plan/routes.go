@@ -102,19 +102,28 @@ func (d *cellBuilder) addQuickCellsOfRoute(ofRequest, later history.Exchanges) {
 	}
 }
 
-// firstAndLastOfEachSeries keeps the cells of a bulk request from growing with its rows.
+// firstAndLastOfEachSeries keeps the cells of a bulk request from growing with its rows. Two commits are of one series only if
+// their transactions have written the same tables.
 func firstAndLastOfEachSeries(all history.Exchanges) history.Exchanges {
 	const maxFirst = 3
 	type series struct {
 		history.Series
-		of faults.Access
+		of     faults.Access
+		writes string
 	}
-	total, seen := map[series]int{}, map[series]int{}
+	total, seen, seriesOf, writesByConn := map[series]int{}, map[series]int{}, map[*history.Exchange]series{}, map[int][]string{}
 	for _, e := range all {
-		total[series{e.Series(), e.Of}]++
+		key := series{Series: e.Series(), of: e.Of}
+		if e.EndsTx() {
+			key.writes, writesByConn[e.Conn] = strings.Join(writesByConn[e.Conn], ", "), nil
+		} else if e.Writes() && !slices.Contains(writesByConn[e.Conn], string(e.Label)) {
+			writesByConn[e.Conn] = append(writesByConn[e.Conn], string(e.Label))
+		}
+		seriesOf[e] = key
+		total[key]++
 	}
 	return lists.Keep(all, func(e *history.Exchange) bool {
-		key := series{e.Series(), e.Of}
+		key := seriesOf[e]
 		seen[key]++
 		return seen[key] <= maxFirst || seen[key] == total[key]
 	})
