@@ -140,6 +140,8 @@ type Row struct {
 	HasNoEvent bool `json:"no_event,omitempty"`
 	// NotDue is [Operation.NotDue] at this reading, as [JoinTypes] writes it.
 	NotDue string `json:"not_due,omitempty"`
+	// Uncommitted has those of NotDue that must not exist, because they name a row which has not committed.
+	Uncommitted string `json:"uncommitted,omitempty"`
 }
 
 // Message is one event in the broker's log. If the manifest's rule found no order in the message, Order is empty

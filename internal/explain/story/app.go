@@ -113,14 +113,32 @@ func (a appChecks) omittedOutboxRow() bool {
 	})
 }
 
+// isGhostOfLaterChange reports whether a request has a ghost although its first change has committed.
+func (t *orderTrace) isGhostOfLaterChange() bool {
+	return t.property == properties.NoGhostEvent && t.view.Trial.Route != "" && t.ledgers.isCommitted[t.order]
+}
+
+// sentGhostOfRoute reports whether the request itself has sent an event. Its earlier commits then have no part in the ghost.
+func (a appChecks) sentGhostOfRoute() bool {
+	t, isPartOfCall := a.trace, a.sentDuringCalls()
+	hasOwnRelay := len(t.view.Trial.KnownOutbox()) > 0 && t.view.Publisher() == faults.App
+	return t.view.Trial.Route != "" && !hasOwnRelay && t.publishes.Any(func(x *history.Exchange) bool { return isPartOfCall[x.First] })
+}
+
 // committedRowBeforePublish reports whether the app committed some row for the order before its event was published.
 func (a appChecks) committedRowBeforePublish() bool {
+	if a.sentGhostOfRoute() {
+		return false
+	}
 	commits, publishes := a.trace.orderCommits, a.trace.publishes
 	return len(commits) > 0 && commits[0].CommittedBy.ArrivedFrom(faults.App) && len(publishes) > 0 && commits[0].At < publishes[0].SentAt()
 }
 
 // publishedBeforeCommit reports whether the app published the event before it committed anything for the call.
 func (a appChecks) publishedBeforeCommit() bool {
+	if a.sentGhostOfRoute() {
+		return true
+	}
 	t := a.trace
 	return len(t.publishes) > 0 && t.publishes[0].ArrivedFrom(faults.App) && !t.anyCommit(func(c history.Transaction) bool {
 		return c.CommittedBy.ArrivedFrom(faults.App) && c.At > t.orderRequestedAt && c.At < t.publishes[0].SentAt()

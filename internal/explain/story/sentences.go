@@ -36,6 +36,8 @@ func (n narrator) orderSentence() string {
 		return ""
 	case !committed && t.view.IsUndone(t.order):
 		return t.order + " was committed on the old primary, and never reached the standby."
+	case t.isGhostOfLaterChange():
+		return t.order + " committed only some of its changes."
 	case t.property == properties.NoGhostEvent && n.checks.app.committedRowBeforePublish():
 		c := t.orderCommits[0]
 		return fmt.Sprintf("%s was never committed, but %s committed %s for it at %s.", t.order, c.CommittedBy.Instance(), history.DescribeChanges(c.Commit), timestamp(c.At))
@@ -118,6 +120,8 @@ func (n narrator) outcomeSentence() string {
 		return fmt.Sprintf("%s's event was published, but the %s dropped it as a duplicate of another event.", t.order, t.view.Noun)
 	case lost && (!t.ledgers.hasEvent(t.order) || t.drain.Basis != history.BasisComplete):
 		return n.lossSentence()
+	case t.isGhostOfLaterChange():
+		return "But an event about one of the others " + t.view.Noun.IsInLog() + "."
 	case t.property == properties.NoGhostEvent && t.handler != "":
 		return "But the handler " + t.handler + " left an effect for " + t.order + "."
 	case t.property == properties.NoGhostEvent && !t.ledgers.hasEvent(t.order) && t.view.Trial.Destination != "":

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
@@ -26,6 +27,9 @@ type Attribution struct {
 	// callByIdentity has the call that each new row belongs to, and callByKey the long keys of those rows.
 	callByIdentity, callByKey map[string]string
 }
+
+// anyStates counts the rows of a change, whatever [statesOf] returns for them.
+const anyStates = "*"
 
 type rowsOfCall struct {
 	token  string
@@ -67,6 +71,7 @@ func (a *Attribution) addCommit(c Commit) {
 		}
 		if a.addNames(row, tokens[i]); c.mayBeOfApp() {
 			a.rowCounts[rowsOfCall{tokens[i], changeOf(row), statesOf(row)}]++
+			a.rowCounts[rowsOfCall{tokens[i], changeOf(row), anyStates}]++
 			a.isCommitted[tokens[i]] = a.isCommitted[tokens[i]] || changeOf(row) == a.route.First
 		}
 		if isOfRequest && tokens[i] == call.Token && !a.route.isMark(row) {
@@ -134,6 +139,29 @@ func (a *Attribution) addNames(row outboxrow.Change, token string) {
 // IsCommitted reports whether the call may have outputs. One that commits nothing always may.
 func (a *Attribution) IsCommitted(token string) bool {
 	return a.isCommitted[token] || a.route.First == Change{}
+}
+
+// Ledger returns a row for each of the calls that has committed. The argument hasOutput is that of [Attribution.NotDue].
+func (a *Attribution) Ledger(calls []Call, hasOutput bool) (rows []history.Row) {
+	for _, c := range calls {
+		if a.IsCommitted(c.Token) {
+			rows = append(rows, history.Row{Order: c.Token, NotDue: history.JoinTypes(a.NotDue(c.Token, hasOutput)), Uncommitted: history.JoinTypes(a.uncommitted(c.Token))})
+		}
+	}
+	return rows
+}
+
+// uncommitted returns the type of each message that would be a ghost, because the call has not committed the row that it names.
+// It leaves out the outputs that followed their commits in the lesson: a message that reports a failure may have the same type.
+func (a *Attribution) uncommitted(token string) (types []string) {
+	for _, o := range a.route.Outputs {
+		for _, d := range o.Due {
+			if o.IsEarly && d.IsRequired && a.rowCounts[rowsOfCall{token, d.Change, anyStates}] < d.Rows {
+				types = append(types, o.Type)
+			}
+		}
+	}
+	return types
 }
 
 // NotDue returns the type of each message that a committed call does not owe, because it has not got that far. The argument

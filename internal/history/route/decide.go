@@ -1,7 +1,6 @@
 package route
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -26,6 +25,8 @@ type write struct {
 	isTakenUp bool
 	// lastWriter is the program that has done so last.
 	lastWriter faults.Role
+	// stored is the result of [eventOfRow].
+	stored event
 }
 
 // decider holds the writes of one request.
@@ -50,7 +51,7 @@ func writesOf(l Lesson) []write {
 			id := row.Identity()
 			isSame := row.Kind == outboxrow.Update && id != "" && differsOnlyInTimes(versions[id], row.Row)
 			if versions[id], lastCommitOf[id] = row.Row, i; c.mayBeOfApp() {
-				all = append(all, write{Change: row, position: len(all), commit: i, at: c.At, isIncidental: isSame || l.Background.Changes[changeOf(row)]})
+				all = append(all, write{Change: row, stored: eventOfRow(row), position: len(all), commit: i, at: c.At, isIncidental: isSame || l.Background.Changes[changeOf(row)]})
 			}
 		}
 	}
@@ -65,36 +66,6 @@ func writesOf(l Lesson) []write {
 	return lists.Keep(all, func(w write) bool { return w.at <= end })
 }
 
-// outboxRowOf returns the row in which the event has waited, or nil.
-func (d *decider) outboxRowOf(e event) *write {
-	rows := lists.Keep(d.writes, func(w write) bool {
-		isWorkedOff := w.isTakenUp && (mayHoldOutputs(w.Change) || d.isMarkedBesideChange(w, e))
-		isOutbox := isNamedAsOutbox(w.Change) || isWorkedOff
-		return w.Adds() && w.at <= e.At && isOutbox
-	})
-	if len(rows) == 0 {
-		return nil
-	}
-	shared := map[int]int{}
-	for _, w := range rows {
-		shared[w.position] = e.countShared(w.Change)
-	}
-	best := slices.MinFunc(rows, func(a, b write) int {
-		return cmp.Or(
-			lists.TrueFirst(isNamedAsOutbox(a.Change), isNamedAsOutbox(b.Change)), shared[b.position]-shared[a.position],
-			lists.TrueFirst(!d.isTaken[a.position], !d.isTaken[b.position]), b.position-a.position)
-	})
-	d.isTaken[best.position], d.outbox = true, appendOnce(d.outbox, best.Table)
-	return &best
-}
-
-// isMarkedBesideChange recognizes an outbox of any name: the sender marks the row, and the event is about another row of its transaction.
-func (d *decider) isMarkedBesideChange(row write, e event) bool {
-	return row.lastWriter == e.Program && slices.ContainsFunc(d.writes, func(w write) bool {
-		return w.commit == row.commit && !w.isTakenUp && e.hasPrimaryKeyOf(w.Change)
-	})
-}
-
 // candidates returns the writes that may decide.
 func (d *decider) candidates() []write {
 	if len(d.stated) > 0 {
@@ -103,6 +74,11 @@ func (d *decider) candidates() []write {
 	return lists.Keep(d.writes, func(w write) bool {
 		return !w.isIncidental && !slices.Contains(d.outbox, w.Table) && !isNamedAsOutbox(w.Change)
 	})
+}
+
+// candidatesFor is for an event that the request itself sends or stores, so that no audit row can have set it off.
+func (d *decider) candidatesFor(e event) []write {
+	return lists.Keep(d.candidates(), func(w write) bool { return len(d.stated) > 0 || !w.isBookkeepingFor(e) })
 }
 
 var auditNamePattern = lazyregexp.New(`(?i)audit|(^|_)(logs?|history)$`)
@@ -126,25 +102,27 @@ func (d *decider) withoutAuditRows(writes []write) []write {
 
 // decideByRow returns the write that decides for an event with an outbox row.
 func (d *decider) decideByRow(e event, row write) write {
-	candidates := d.candidates()
+	candidates := d.candidatesFor(e)
 	if together := lists.Keep(candidates, func(w write) bool { return w.commit == row.commit }); len(together) > 0 {
 		return likeliestIn(d.withoutAuditRows(together), e)
 	}
 	if len(d.stated) == 0 {
 		// A table of messages or tasks may be what the service is about, unless its rows have a payload.
-		isOnlyOutbox := isNamedAsOutbox(row.Change) || row.Row.HasDocument()
-		stored := eventOfRow(row.Change)
-		candidates = lists.Keep(candidates, func(w write) bool { return isOnlyOutbox && (e.hasKeyOf(w.Change) || stored.hasKeyOf(w.Change)) })
+		isOnlyOutbox := isNamedAsOutbox(row.Change) || row.Row.HasDocument() || d.isStoredMessage(row, e)
+		candidates = lists.Keep(candidates, func(w write) bool { return isOnlyOutbox && (e.hasKeyOf(w.Change) || row.stored.hasKeyOf(w.Change)) })
 	}
 	if len(candidates) == 0 {
 		return row
 	}
-	return likeliestIn(nearestCommit(d.withoutAuditRows(candidates), row.at), e)
+	return likeliestIn(nearestCommit(fromSubject(d.withoutAuditRows(candidates), e, row.at), row.at), e)
 }
 
 // decideByTime is for an event without an outbox row. The result first is the earliest write that may justify it.
 func (d *decider) decideByTime(e event, isDirect bool) (due, first write, isFound bool) {
 	candidates := d.candidates()
+	if isDirect {
+		candidates = d.candidatesFor(e)
+	}
 	if len(candidates) == 0 {
 		return write{}, write{}, false
 	}
@@ -152,7 +130,9 @@ func (d *decider) decideByTime(e event, isDirect bool) (due, first write, isFoun
 	if named := lists.Keep(candidates, func(w write) bool { return e.countShared(w.Change) > 0 }); isDirect && len(named) > 0 {
 		candidates = named
 	}
-	candidates = d.withoutAuditRows(candidates)
+	if candidates = d.withoutAuditRows(candidates); isDirect {
+		candidates = fromSubject(candidates, e, e.At)
+	}
 	due = likeliestIn(nearestCommit(fromOwnItem(candidates, e), e.At), e)
 	if candidates[0].commit == due.commit {
 		return due, due, true

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
@@ -37,27 +38,22 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 		return nil, fmt.Errorf("it no longer commits %s, so correct its key decides", decides[0])
 	}
 	events := r.addOutputs(l.ownEvents(d.writes), d.writes)
-	rows := make([]*write, len(events))
-	for i, e := range events { // the candidates depend on all of these
-		rows[i] = d.outboxRowOf(e)
-	}
+	rows := d.outboxRowsOf(events, l.Calls[0]) // the candidates depend on all of these
 	var firsts []write
+	isCounted := true
 	for i, e := range events {
-		first := r.addDecision(d, e, rows[i], l.Calls[0])
-		if len(first) > 0 && first[0].at > e.At && slices.ContainsFunc(firsts, func(w write) bool { return w.commit < first[0].commit }) {
-			r.Doubt = "sends " + e.eventType + " before the commit that it belongs to, and a ghost is judged only before the request's first change"
-		}
-		firsts = append(firsts, first...)
+		firsts = append(firsts, r.addDecision(d, e, rows[i], l.Calls[0], firsts)...)
+		isCounted = isCounted && (rows[i] != nil || e.isSentBy(l.Calls[0]))
 	}
 	if len(firsts) == 0 { // the manifest may list an output that is gone
-		firsts = d.candidates()
+		firsts = d.candidatesFor(event{})
 	}
 	if len(firsts) > 0 {
 		r.First = changeOf(slices.MinFunc(firsts, func(a, b write) int { return a.position - b.position }).Change)
 	}
 	r.Outputs = lists.Keep(r.Outputs, func(o Output) bool { return len(o.Due) > 0 })
 	r.Outbox, r.Changes = d.outbox, l.ownChanges()
-	if r.useStoredIDs(events, rows); !slices.Contains(rows, nil) {
+	if r.useStoredIDs(events, rows); isCounted {
 		r.learnMarks(l.Commits)
 	}
 	r.learnEffects(l)
@@ -85,16 +81,19 @@ func (l Lesson) ownChanges() (changes []Change) {
 
 // addOutputs adds an output for each type, and returns the events without their duplicates.
 func (r *Route) addOutputs(events []event, writes []write) []event {
-	isStored, isSeen := map[string]bool{}, map[string]bool{}
+	isStored, isSeen, tableByNumber := map[string]bool{}, map[string]bool{}, map[string]string{}
 	for _, w := range writes {
 		for _, value := range append(keysOf(w.Change), valuesOf(w.Change)...) {
 			isStored[value] = true
+		}
+		for _, key := range lists.Keep(keysOf(w.Change), func(key string) bool { return strings.Trim(key, "0123456789") == "" }) {
+			tableByNumber[key] = w.Table
 		}
 	}
 	return lists.Keep(events, func(e event) bool {
 		if r.outputOf(e.eventType) == nil {
 			alike := lists.Keep(events, func(other event) bool { return other.eventType == e.eventType })
-			r.Outputs = append(r.Outputs, Output{Destination: e.Destination.Name, Type: e.eventType, Sender: e.Program, IDFields: idFieldsOf(alike, isStored)})
+			r.Outputs = append(r.Outputs, Output{Destination: e.Destination.Name, Type: e.eventType, Sender: e.Program, IDFields: idFieldsOf(alike, isStored, tableByNumber)})
 		}
 		fields, _ := r.read(e, "")
 		isNew := !isSeen[fields.ID]
@@ -107,10 +106,18 @@ func (r *Route) addOutputs(events []event, writes []write) []event {
 var attemptNamePattern = lazyregexp.New(`(?i)attempt|retr(y|ies)|trace|span|signature|^date$|length$|boundary|content-type|_tag$`)
 
 // idFieldsOf returns few fields that tell the events apart. It prefers those that a duplicate is sure to repeat.
-func idFieldsOf(events []event, isStored map[string]bool) (rules []string) {
+func idFieldsOf(events []event, isStored map[string]bool, tableByNumber map[string]string) (rules []string) {
 	fields := lists.Keep(events[0].fields, func(f fieldrule.Field) bool { return !attemptNamePattern.MatchName(f.Name) })
+	mayVary := func(f fieldrule.Field) bool { return !isStored[f.Value] && !wordPattern.MatchString(f.Value) }
+	// Only a lesson gives each table its own range, so the ids of two tables may be equal in a trial.
+	mayCollide := func(f fieldrule.Field) bool {
+		own := tableByNumber[f.Value]
+		return own != "" && slices.ContainsFunc(events, func(e event) bool { return cmp.Or(tableByNumber[e.valueAt(f.Rule)], own) != own })
+	}
 	slices.SortStableFunc(fields, func(a, b fieldrule.Field) int {
-		return cmp.Or(lists.TrueFirst(isStored[a.Value], isStored[b.Value]), lists.TrueFirst(!hasGeneratedPart(a.Value), !hasGeneratedPart(b.Value)), len(a.Value)-len(b.Value))
+		return cmp.Or(
+			lists.TrueFirst(!mayVary(a), !mayVary(b)), lists.TrueFirst(!mayCollide(a), !mayCollide(b)),
+			lists.TrueFirst(isStored[a.Value], isStored[b.Value]), lists.TrueFirst(!hasGeneratedPart(a.Value), !hasGeneratedPart(b.Value)), len(a.Value)-len(b.Value))
 	})
 	count := 1
 	for _, f := range fields {
@@ -128,17 +135,20 @@ func idFieldsOf(events []event, isStored map[string]bool) (rules []string) {
 	return rules
 }
 
-// addDecision makes the event due. It returns the earliest write that may justify the event, if there is one.
-func (r *Route) addDecision(d *decider, e event, row *write, call Call) []write {
-	o := r.outputOf(e.eventType)
+// addDecision makes the event due. It returns the earliest write that may justify the event, if there is one. The argument
+// earlier has those of the earlier events.
+func (r *Route) addDecision(d *decider, e event, row *write, call Call, earlier []write) []write {
+	o, isDirect := r.outputOf(e.eventType), row == nil && e.isSentBy(call)
+	o.IsDirect = isDirect && (o.IsDirect || len(o.Due) == 0)
+	var due, first write
+	releasedAt, isFound := e.At, true
 	if row != nil {
-		due := d.decideByRow(e, *row)
-		o.Due = append(o.Due, d.decisionAt(due))
-		return []write{due}
+		due = d.decideByRow(e, *row)
+		first, releasedAt = due, row.at
+	} else {
+		due, first, isFound = d.decideByTime(e, isDirect)
 	}
-	o.IsDirect = e.Program == faults.App && call.isOpenAt(e.At)
-	due, first, isFound := d.decideByTime(e, o.IsDirect)
-	mayBeLookup := o.IsDirect && e.Destination.takesCalls() && !e.hasTypeField
+	mayBeLookup := isDirect && e.Destination.takesCalls() && !e.hasTypeField
 	switch {
 	case !isFound:
 		o.Due = append(o.Due, Decision{})
@@ -147,6 +157,13 @@ func (r *Route) addDecision(d *decider, e event, row *write, call Call) []write 
 		r.LeftOut = appendOnce(r.LeftOut, "the call "+e.eventType+" before its commit, which may be a lookup or a charge")
 		return nil
 	}
-	o.Due = append(o.Due, d.decisionAt(due))
+	decision, isEarly := d.decisionAt(due), first.at > releasedAt
+	decision.IsRequired = first.commit == due.commit && slices.ContainsFunc(d.writes, func(w write) bool {
+		return w.commit == due.commit && e.surelyNames(w) && !w.mayRecordSending()
+	})
+	o.Due, o.IsEarly = append(o.Due, decision), o.IsEarly || isEarly && decision.IsRequired
+	if isEarly && !decision.IsRequired && slices.ContainsFunc(earlier, func(w write) bool { return w.commit < first.commit }) {
+		r.Doubt = "sends " + e.eventType + " before it commits " + changeOf(first.Change).String() + ", and the message does not show whether it is about that row"
+	}
 	return []write{first}
 }

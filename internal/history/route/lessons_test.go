@@ -3,9 +3,8 @@ package route
 import (
 	"fmt"
 	"slices"
+	"testing"
 	"time"
-
-	"pgregory.net/rapid"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
@@ -13,10 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-var (
-	broker     = Destination{Kind: brokers.NATS}
-	mailServer = Destination{Name: "smtp", Kind: brokers.SMTP}
-)
+var broker = Destination{Kind: brokers.NATS}
 
 // rowOf takes pairs of a column and its value. The column ref is unique.
 func rowOf(kind, table, id string, pairs ...string) outboxrow.Change {
@@ -40,7 +36,7 @@ func withBackground(l Lesson) Lesson {
 	return l
 }
 
-func mustLearn(t rapid.TB, l Lesson) *Route {
+func mustLearn(t *testing.T, l Lesson) *Route {
 	t.Helper()
 	r, err := Learn(l, nil)
 	if err != nil {

@@ -68,6 +68,8 @@ type Output struct {
 	// Sender is the program that sends it. IsDirect means that the request sends it itself.
 	Sender   faults.Role
 	IsDirect bool
+	// IsEarly means that the request sends or stores one of the messages before it commits the row that the message names.
+	IsEarly bool
 }
 
 // Decision is the point from which a message is due: the request has committed so many rows with this change and these states.
@@ -78,6 +80,8 @@ type Decision struct {
 	Rows   int
 	// IsAlways means that the message is due with [Route.First].
 	IsAlways bool
+	// IsRequired means that the message names the row, and is a ghost without it.
+	IsRequired bool
 }
 
 // Name is a field of a message, and the column of a new row that has the same value.
@@ -103,6 +107,8 @@ type Call struct {
 }
 
 func (c Call) isOpenAt(at time.Duration) bool { return at >= c.SentAt && at <= c.AnsweredAt }
+
+func (e event) isSentBy(c Call) bool { return e.Program == faults.App && c.isOpenAt(e.At) }
 
 // Entry returns the route as a manifest has it.
 func (r *Route) Entry() (entry manifest.Route) {

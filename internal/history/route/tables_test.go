@@ -198,16 +198,6 @@ func TestAnOutboxOfAnyNameIsKnownByItsSendersMark(t *testing.T) {
 	}
 }
 
-func TestALaterOutputBeforeItsCommitLeavesADoubt(t *testing.T) {
-	for committedAt, hasDoubt := range map[time.Duration]bool{3: false, 5: true} {
-		l := Lesson{Calls: []Call{{Token: "o1", AnsweredAt: 9}}}
-		l.Commits = []Commit{commitOf(1, faults.App, rowOf(outboxrow.Insert, "users", "1001")), commitOf(committedAt, faults.App, rowOf(outboxrow.Insert, "teams", "2001"))}
-		l.Sent = []Message{messageOf(2, `{"type":"joined","id":1001}`), messageOf(4, `{"type":"founded","id":2001}`)}
-		l.Sent[0].Program, l.Sent[1].Program = faults.App, faults.App
-		wantEqual(t, committedAt.String(), mustLearn(t, withBackground(l)).Doubt != "", hasDoubt)
-	}
-}
-
 func TestARowIsPendingUntilItLooksSent(t *testing.T) {
 	l := shopLesson(1)
 	added := commitOf(1, faults.App, rowOf(outboxrow.Insert, "orders", "1001"), rowOf(outboxrow.Insert, "outbox", "2001", "state", "new"))

@@ -54,10 +54,14 @@ func valuesOf(row outboxrow.Change) (values []string) {
 	return lists.Keep(values, func(v string) bool { return len(v) >= minNameLength && v != "true" && v != "false" })
 }
 
+func isKeyColumn(row outboxrow.Change, c outboxrow.Column) bool {
+	return slices.Contains(row.Definition.Key, c.Name) || slices.Contains(row.Definition.Unique, c.Name)
+}
+
 // keysOf returns the values of the columns that are part of a unique index.
 func keysOf(row outboxrow.Change) (keys []string) {
 	for _, c := range row.Row {
-		if c.Value != "" && (slices.Contains(row.Definition.Key, c.Name) || slices.Contains(row.Definition.Unique, c.Name)) {
+		if c.Value != "" && isKeyColumn(row, c) {
 			keys = append(keys, c.Value)
 		}
 	}
@@ -73,17 +77,17 @@ func (e event) has(value string) bool {
 
 // countShared returns how many values of the row the event has.
 func (e event) countShared(row outboxrow.Change) int {
-	return len(lists.Keep(append(keysOf(row), valuesOf(row)...), e.has))
+	return len(lists.Keep(append(keysOf(row), valuesOf(row)...), func(value string) bool { return e.hasKey(row, value) }))
 }
 
 // hasKeyOf reports whether the event has a key of the row, or a token that was generated for it.
 func (e event) hasKeyOf(row outboxrow.Change) bool {
-	return slices.ContainsFunc(append(keysOf(row), lists.Keep(valuesOf(row), hasGeneratedPart)...), e.has)
+	return slices.ContainsFunc(append(keysOf(row), lists.Keep(valuesOf(row), hasGeneratedPart)...), func(key string) bool { return e.hasKey(row, key) })
 }
 
 func (e event) hasPrimaryKeyOf(row outboxrow.Change) bool {
 	return slices.ContainsFunc(row.Row, func(c outboxrow.Column) bool {
-		return slices.Equal(row.Definition.Key, []string{c.Name}) && e.has(c.Value)
+		return slices.Equal(row.Definition.Key, []string{c.Name}) && e.hasKey(row, c.Value)
 	})
 }
 
@@ -121,9 +125,21 @@ func isNamedAsOutbox(row outboxrow.Change) bool {
 // eventOfRow returns what an outbox row says about other rows.
 func eventOfRow(row outboxrow.Change) (e event) {
 	for _, c := range row.Row {
-		if !slices.Contains(row.Definition.Key, c.Name) {
-			e.fields = append(e.fields, fieldrule.List(manifest.Message{Body: []byte(c.Value)})...)
+		if slices.Contains(row.Definition.Key, c.Name) {
+			continue
+		}
+		for _, f := range fieldrule.List(manifest.Message{Body: []byte(c.Value)}) {
+			if f.Value == c.Value {
+				f.Name = c.Name
+			}
+			e.fields = append(e.fields, f)
 		}
 	}
 	return e
+}
+
+// payloadOf is [eventOfRow] for the row's documents alone.
+func payloadOf(row outboxrow.Change) event {
+	row.Row = lists.Keep(row.Row, func(c outboxrow.Column) bool { return outboxrow.Row{c}.HasDocument() })
+	return eventOfRow(row)
 }

@@ -242,7 +242,8 @@ func (r *Reader) readAllLedgers(ctx context.Context) error {
 			return err
 		}
 	}
-	if r.LastSnapshot.PendingCount = before; before == nil || *before > 0 {
+	// The count of a route comes with its commits, which are read before its events.
+	if r.LastSnapshot.PendingCount = before; before == nil || *before > 0 && !r.isOfRoute() {
 		return nil
 	}
 	r.LastSnapshot.PendingCount, err = r.PendingCount(ctx)
@@ -390,7 +391,7 @@ func (r *Reader) CountsPending() bool {
 // reading finds more rows than can be old ones.
 func (r *Reader) PendingCount(ctx context.Context) (*int64, error) {
 	if r.isOfRoute() && r.CountsPending() {
-		return r.pendingCountOfRoute(ctx)
+		return new(r.Commits.Route.pending.Load()), nil
 	}
 	if r.PendingQuery == "" || !r.CountsPending() && !r.isFinalReading() {
 		return nil, nil

@@ -155,12 +155,9 @@ func (r *Reader) committedCallsOfRoute(ctx context.Context) (rows Rows, _ error)
 		r.orders.addName(name, token)
 	}
 	l.pending.Store(l.attribution.Pending)
-	l.notDue = map[string][]string{}
-	for _, call := range CallsIn(r.Recorder.History()) {
-		if l.attribution.IsCommitted(call.Token) {
-			l.notDue[call.Token] = l.attribution.NotDue(call.Token, l.hasOutput)
-			rows = append(rows, history.Row{Order: call.Token, NotDue: history.JoinTypes(l.notDue[call.Token])})
-		}
+	rows, l.notDue = l.attribution.Ledger(CallsIn(r.Recorder.History()), l.hasOutput), map[string][]string{}
+	for _, row := range rows {
+		l.notDue[row.Order] = history.SplitTypes(row.NotDue)
 	}
 	return rows, nil
 }
@@ -173,7 +170,7 @@ func (r *Reader) prepareReadingOfRoute(ctx context.Context) error {
 	l := r.Commits.Route
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.hasOutput = l.hasOutput || len(r.LastSnapshot.BrokerLog) > 0
+	l.hasOutput = l.hasOutput || r.hasReadEvent()
 	if r.isRefreshing {
 		return nil
 	}
@@ -181,11 +178,7 @@ func (r *Reader) prepareReadingOfRoute(ctx context.Context) error {
 	return r.DB.FlushCommits(ctx)
 }
 
-// pendingCountOfRoute reads the log only to see a row leave. A new one shows with its commit, in the same reading of the ledgers.
-func (r *Reader) pendingCountOfRoute(ctx context.Context) (_ *int64, err error) {
-	pending := &r.Commits.Route.pending
-	if pending.Load() > 0 {
-		_, err = r.committedCallsOfRoute(ctx)
-	}
-	return new(pending.Load()), err
+// hasReadEvent reports whether the last reading has found an event at any destination.
+func (r *Reader) hasReadEvent() bool {
+	return len(r.LastSnapshot.BrokerLog) > 0 || slices.ContainsFunc(r.further, (*Reader).hasReadEvent)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties/internal/evidence"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
@@ -39,8 +40,15 @@ func judgeGhostEvents(f *facts.Facts) (r Finding) {
 		}
 	}
 	r.addUnknownReason(f.Log.WhyUnreadable())
+	uncommitted := map[string][]string{}
+	for _, row := range f.History.LatestReading(history.LedgerCommitted).Committed {
+		if row.Uncommitted != "" {
+			uncommitted[row.Order] = history.SplitTypes(row.Uncommitted)
+		}
+	}
 	for _, order := range f.Orders.All {
 		if f.Orders.IsCommitted(order) {
+			r.judgeUncommittedPart(f, order, uncommitted[order])
 			continue
 		}
 		if f.History.ChangesOrder(order) {
@@ -74,6 +82,28 @@ func judgeGhostEvents(f *facts.Facts) (r Finding) {
 		}
 	}
 	return r
+}
+
+// judgeUncommittedPart judges a request that has made only some of its commits. It has a ghost if it has more events of a type than
+// those commits account for.
+func (r *Finding) judgeUncommittedPart(f *facts.Facts, order string, uncommitted []string) {
+	operation := f.History.OperationOf(order)
+	if operation == nil {
+		return
+	}
+	for _, eventType := range facts.Unique(uncommitted) {
+		isSame := func(other string) bool { return other == eventType }
+		allowed := max(0, len(lists.Keep(operation.Events, isSame))-len(lists.Keep(uncommitted, isSame)))
+		found := lists.Keep(f.Operations.FirstArrivals(order), func(e facts.LogEntry) bool { return isSame(e.Type) })
+		if len(found) <= allowed {
+			continue
+		}
+		summary := fmt.Sprintf("%s an event of %s (%s) about a change that never committed", f.Noun.LogHolds(), order, eventType)
+		r.addViolation(Violation{Summary: summary, Order: order, EventID: found[len(found)-1].EventID}, func() []string {
+			note := fmt.Sprintf("the commits of %s account for %d of its %d events of that type", order, allowed, len(found))
+			return evidence.Lines(f, order, "", slices.Concat([]string{note}, transactionNotes(f, order), positionNotes(order, found)))
+		})
+	}
 }
 
 // judgeRefusedGhost judges an order that has neither a row nor an entry in the log. At a destination where messages end,

@@ -1,0 +1,79 @@
+package route
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+)
+
+// lessonOfSteps takes what a request does, in its order. A row is a commit, and a text is a message.
+func lessonOfSteps(steps ...any) Lesson {
+	l := Lesson{Calls: []Call{{Token: "o1", AnsweredAt: time.Second}}}
+	for i, s := range steps {
+		switch s := s.(type) {
+		case outboxrow.Change:
+			l.Commits = append(l.Commits, commitOf(time.Duration(i), faults.App, s))
+		case string:
+			m := messageOf(time.Duration(i), s)
+			m.Program = faults.App
+			l.Sent = append(l.Sent, m)
+		}
+	}
+	return withBackground(l)
+}
+
+func TestALaterOutputIsAGhostIfItNamesItsUncommittedRow(t *testing.T) {
+	team := rowOf(outboxrow.Insert, "teams", "2", "title", "Owls")
+	for name, c := range map[string]struct {
+		first, second any
+		uncommitted   string
+		hasDoubt      bool
+	}{
+		"before its row":      {`{"type":"founded","team_id":2}`, team, "founded", false},
+		"after its row":       {team, `{"type":"founded","team_id":2}`, "", false},
+		"without its key":     {`{"type":"founded","title":"Owls"}`, team, "", true},
+		"record of a sending": {`{"type":"founded","user_id":1001,"mail_id":2}`, rowOf(outboxrow.Insert, "mails", "2"), "", false},
+	} {
+		l := lessonOfSteps(rowOf(outboxrow.Insert, "users", "1001"), `{"type":"joined","id":1001}`, c.first, c.second)
+		r := mustLearn(t, l)
+		wantEqual(t, name, r.Attribute(l.Calls, l.Commits[:1]).Ledger(l.Calls, true)[0].Uncommitted, c.uncommitted)
+		wantEqual(t, name+", complete", r.Attribute(l.Calls, l.Commits).Ledger(l.Calls, true)[0].Uncommitted, "")
+		wantEqual(t, name+", doubt", r.Doubt != "", c.hasDoubt)
+	}
+}
+
+func TestOnlyAStoredMessageIsDueFromAnEarlierCommit(t *testing.T) {
+	for _, c := range []struct{ earlier, id, column, value, want string }{
+		{"users", "1001", "kind", "user.invited", "insert users"},
+		{"users", "1001", "kind", "AdminUser", "insert spool"},
+		{"users", "1001", "data", `{"user":1001}`, "insert users"},
+		{"users", "1001", "data", `{"seats":1}`, "insert spool"},
+		{"audit_log", "3001", "kind", "user.invited", "insert spool"},
+		{"teams", "2", "kind", "user.invited", "insert teams"},
+		{"teams", "3", "kind", "user.invited", "insert spool"},
+	} {
+		l := lessonOfSteps(rowOf(outboxrow.Insert, c.earlier, c.id), rowOf(outboxrow.Insert, "spool", "2001", "user_id", "1001", c.column, c.value))
+		l.Sent = []Message{messageOf(2*time.Second, `{"user_id":1001,"team_id":2,"quantity":3}`)}
+		l.Commits = append(l.Commits, commitOf(3*time.Second, faults.Relay, rowOf(outboxrow.Delete, "spool", "2001")))
+		wantEqual(t, c.earlier+" "+c.id+" "+c.value, strings.Join(mustLearn(t, withBackground(l)).Entry().Decides, ", "), c.want)
+	}
+}
+
+func TestARateLimitOwesNoMessage(t *testing.T) {
+	for table, canFail := range map[string]bool{"rate_limits": false, "audit_log": false, "resets": true} {
+		l := lessonOfSteps(rowOf(outboxrow.Insert, table, "2001", "user_id", "1001"), `{"user_id":1001}`)
+		wantEqual(t, table, mustLearn(t, l).CanFail(), canFail)
+	}
+}
+
+func TestEqualIDsOfTwoTablesMakeNoDuplicate(t *testing.T) {
+	l := lessonOfSteps(rowOf(outboxrow.Insert, "users", "1001"), `{"id":1001,"model":"user"}`, rowOf(outboxrow.Insert, "teams", "2001"), `{"id":2001,"model":"team"}`)
+	read := mustLearn(t, l).Reader(broker, "o1")
+	idOf := func(model string) string { return read(messageOf(0, `{"id":1,"model":"`+model+`"}`).Message)[0].ID }
+	for model, isDuplicate := range map[string]bool{"user": true, "team": false} {
+		wantEqual(t, model, idOf(model) == idOf("user"), isDuplicate)
+	}
+}

@@ -1,0 +1,87 @@
+package route
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
+)
+
+// This file finds the rows in which the events of a lesson have waited.
+
+// outboxRowsOf returns the row of each event, or nil for one that has none.
+func (d *decider) outboxRowsOf(events []event, call Call) []*write {
+	rows, bestFit := make([]*write, len(events)), map[int]int{}
+	for i, e := range events {
+		if rows[i] = d.outboxRowOf(e); rows[i] != nil && !e.isSentBy(call) {
+			bestFit[rows[i].position] = max(bestFit[rows[i].position], e.fitWith(*rows[i]))
+		}
+	}
+	for i, e := range events { // a request may send one event itself, and leave another to the relay
+		if rows[i] != nil && e.isSentBy(call) && e.fitWith(*rows[i]) < bestFit[rows[i].position] {
+			rows[i] = nil
+		}
+	}
+	return rows
+}
+
+// fitWith grows with the values that the event shares with a row. A small number counts only in a field of the same name.
+func (e event) fitWith(w write) int {
+	same := lists.Keep(w.stored.fields, func(stored fieldrule.Field) bool {
+		return slices.ContainsFunc(e.fields, func(f fieldrule.Field) bool { return f.Name == stored.Name && f.Value == stored.Value })
+	})
+	return 2*len(same) + e.countShared(w.Change)
+}
+
+func (d *decider) outboxRowOf(e event) *write {
+	rows := lists.Keep(d.writes, func(w write) bool { return w.Adds() && w.at <= e.At && d.mayHaveHeld(w, e) })
+	if len(rows) == 0 {
+		return nil
+	}
+	fit := map[int]int{}
+	for _, w := range rows {
+		fit[w.position] = e.fitWith(w)
+	}
+	best := slices.MinFunc(rows, func(a, b write) int {
+		return cmp.Or(
+			lists.TrueFirst(isNamedAsOutbox(a.Change), isNamedAsOutbox(b.Change)), fit[b.position]-fit[a.position],
+			lists.TrueFirst(!d.isTaken[a.position], !d.isTaken[b.position]), b.position-a.position)
+	})
+	d.isTaken[best.position], d.outbox = true, appendOnce(d.outbox, best.Table)
+	return &best
+}
+
+// mayHaveHeld needs the table's name only if the event's sender was not seen to mark or delete the row.
+func (d *decider) mayHaveHeld(row write, e event) bool {
+	if isNamedAsOutbox(row.Change) || row.isTakenUp && mayHoldOutputs(row.Change) {
+		return true
+	}
+	isMarkedBySender := row.isTakenUp && row.lastWriter == e.Program
+	return isMarkedBySender && (d.isStoredMessage(row, e) || d.isBesideSubject(row, e))
+}
+
+// isBesideSubject reports whether the event is about another row of the row's transaction.
+func (d *decider) isBesideSubject(row write, e event) bool {
+	return slices.ContainsFunc(d.writes, func(w write) bool {
+		isBeside := w.commit == row.commit && !w.isTakenUp
+		return isBeside && e.hasPrimaryKeyOf(w.Change) && !w.isBookkeepingFor(e)
+	})
+}
+
+// eventNamePattern matches order.placed and OrderPlaced, and not the type of a business row, such as AdminUser or fixed.
+var eventNamePattern = lazyregexp.New(`^[A-Za-z_-]+(\.[\w-]+)+$|^[\w-]+[A-Z_-][A-Za-z]+(ed|ED)$|^\w+(Event|Job|Paid|_paid)$`)
+
+// isStoredMessage tells an outbox row from a business row with a column sent. The event has its values, and the row has the name
+// of an event, or a payload about another write.
+func (d *decider) isStoredMessage(row write, e event) bool {
+	hasEventName := slices.ContainsFunc(row.stored.fields, func(f fieldrule.Field) bool {
+		return typeColumnPattern.MatchName(f.Name) && eventNamePattern.MatchString(f.Value)
+	})
+	if e.fitWith(row) == 0 || e.hasFieldFor(row.Change) && !hasEventName {
+		return false
+	}
+	payload := payloadOf(row.Change)
+	return hasEventName || slices.ContainsFunc(d.writes, func(w write) bool { return w.Table != row.Table && payload.surelyNames(w) && e.surelyNames(w) })
+}

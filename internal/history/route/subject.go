@@ -1,0 +1,81 @@
+package route
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
+)
+
+// This file finds the rows that an event is about. Small ids are often equal by chance, so the names of the fields count too.
+
+var (
+	amountNamePattern = lazyregexp.New(`(?i)quantity|qty|(^|_)count$|amount|total|price|version|priority|attempt|retries`)
+	keySuffixPattern  = lazyregexp.New(`(?i)[-_]?(uuid|id|pk)$`)
+	// bookkeepingNamePattern matches the tables in which a service notes its requests, whatever they do.
+	bookkeepingNamePattern = lazyregexp.New(`(?i)audit_?(logs?|trail|events|entries)?$|rate_?limit|throttl`)
+	sendingNamePattern     = lazyregexp.New(`(?i)(^|_)sent|publi[sc]|dispatch|receipt`)
+)
+
+// namesTable reports whether a field such as order_id is named after a table such as shop_orders.
+func namesTable(f fieldrule.Field, table string) bool {
+	plain := func(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }
+	noun := plain(keySuffixPattern.ReplaceAllString(f.Name, ""))
+	return noun != "" && slices.ContainsFunc([]string{noun, noun + "s", noun + "es", strings.TrimSuffix(noun, "y") + "ies"}, func(form string) bool {
+		return strings.HasSuffix(plain(table), form)
+	})
+}
+
+// hasKey is [event.has], but passes over a small number in a field that means something else.
+func (e event) hasKey(row outboxrow.Change, key string) bool {
+	if len(key) >= minNameLength {
+		return e.has(key)
+	}
+	return slices.ContainsFunc(e.fields, func(f fieldrule.Field) bool {
+		isOtherColumn := slices.ContainsFunc(row.Row, func(c outboxrow.Column) bool { return c.Name == f.Name && !isKeyColumn(row, c) })
+		return f.Value == key && !isOtherColumn && !amountNamePattern.MatchName(f.Name)
+	})
+}
+
+// hasFieldFor reports whether a field that is named after the row's table has its key.
+func (e event) hasFieldFor(row outboxrow.Change) bool {
+	keys := keysOf(row)
+	return slices.ContainsFunc(e.fields, func(f fieldrule.Field) bool { return slices.Contains(keys, f.Value) && namesTable(f, row.Table) })
+}
+
+// surelyNames reports whether the event has a key of the row, and not by chance.
+func (e event) surelyNames(w write) bool {
+	return e.hasFieldFor(w.Change) || slices.ContainsFunc(keysOf(w.Change), func(key string) bool { return len(key) >= minNameLength && e.has(key) })
+}
+
+// isBookkeepingFor is true for an audit row or a rate limit, unless the event announces that very row.
+func (w write) isBookkeepingFor(e event) bool {
+	return bookkeepingNamePattern.MatchName(w.Table) && !(w.Adds() && e.hasPrimaryKeyOf(w.Change) && e.surelyNames(w))
+}
+
+// mayRecordSending reports whether the row may follow its message by design.
+func (w write) mayRecordSending() bool {
+	return mayHoldOutputs(w.Change) || auditNamePattern.MatchName(w.Table) || sendingNamePattern.MatchName(w.Table)
+}
+
+// fromSubject leaves out the writes that precede the row which the event is about. The request has sent the event, or has committed
+// its outbox row, at that time.
+func fromSubject(writes []write, e event, releasedAt time.Duration) []write {
+	named := lists.Keep(writes, func(w write) bool { return e.surelyNames(w) && !w.mayRecordSending() })
+	if len(named) == 0 {
+		return writes
+	}
+	// Whatever else an event names, it is wrong without the new row that it announces.
+	if announced := lists.Keep(named, func(w write) bool { return w.at > releasedAt && w.Adds() && e.hasFieldFor(w.Change) }); len(announced) > 0 {
+		return announced
+	}
+	subject, values := named[0], valuesOf(named[0].Change)
+	return lists.Keep(writes, func(w write) bool {
+		addsValue := slices.ContainsFunc(valuesOf(w.Change), func(value string) bool { return e.has(value) && !slices.Contains(values, value) })
+		return w.commit >= subject.commit || addsValue || e.surelyNames(w)
+	})
+}
