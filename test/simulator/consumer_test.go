@@ -58,7 +58,7 @@ func (c *consumer) isDeliverable(e *entry) bool {
 func (c *consumer) handle(e *entry) bool {
 	e.isDelivered, e.redeliverAt, c.changed = true, c.realTime()+c.Redelivery, c.changed|backlogLedger
 	delivery := history.Wire{Label: "deliver", Order: e.Order, EventID: e.EventID, Position: e.Position, Consumer: consumerName}
-	if !c.broker.send(history.WirePush, delivery, func() {}) {
+	if !c.broker.send(history.WirePush, delivery, func() { c.addDelivery(e) }) {
 		return false
 	}
 	if c.Bug == AcksBeforeEffect {
@@ -85,6 +85,9 @@ func (c *consumer) ack(e *entry) bool {
 }
 
 func (c *consumer) apply(e *entry) bool {
+	if c.request != nil {
+		return c.request.handle(c, e.item)
+	}
 	if c.Bug == MarksBeforeCall {
 		isKnown := c.outputsOf(e).rows > 0
 		return c.insertRow(e) && (isKnown || c.call(e))

@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/targets"
@@ -25,6 +26,8 @@ type Job struct {
 	Clock  *trial.ClockChoice
 	// OnTrial is told of each history.
 	OnTrial func([]history.Event, error)
+	// NewRequest is needed only for the trials of routes.
+	NewRequest func(*route.Route) *request
 }
 
 // WhyNotApplicable says which part of a scenario the model lacks, or returns "".
@@ -42,19 +45,20 @@ func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
 
 // Execute plays one trial.
 func (j *Job) Execute(_ context.Context, s scenario.Scenario, baseline *history.Baseline, o trial.Options) (trial.Outcome, error) {
-	const usualEventCount = 256
-	t := &playedTrial{options: o, world: &world{
-		Outbox: j.Outbox, events: make([]history.Event, 0, usualEventCount), fold: outlook.New(nil), canSkip: !o.RealClock && j.Clock.WhyReal() == "", now: time.Millisecond,
-		servers: servers{expiryByKey: map[string]time.Duration{}, realExpiryByKey: map[string]time.Duration{}, changed: allLedgers}, nemesis: nemesis{isCutOff: map[faults.Link]bool{}},
-		processes: map[faults.Role]*process{}, countByName: map[exchangeName]int{},
-	}}
-	limits := trial.LimitsFor(j.Target, s, o)
+	t, target := &playedTrial{options: o, world: newWorld(j.Outbox)}, j.Target
+	if t.canSkip = !o.RealClock && j.Clock.WhyReal() == ""; o.Route != nil {
+		target = o.Route.Target(target)
+	}
+	limits := trial.LimitsFor(target, s, o)
 	head := &history.Trial{
 		Version: history.Version, Target: j.Target.Name, Consumers: []string{consumerName}, Promise: limits.DeadlineForProof(), OrderTable: "orders",
 		Pending: j.Outbox.HasPendingQuery, Roles: []string{targets.RoleApp, targets.RoleRelay, targets.RoleConsumer}, Baseline: baseline, Waits: &limits.Waits,
 	}
 	if j.Outbox.Outputs != OnlyRow {
 		head.Called = []history.Destination{{Server: faults.DestinationNamed(hookName), Kind: brokers.HTTP}}
+	}
+	if o.Route != nil {
+		t.useRoute(j.NewRequest(o.Route.Route), target, head)
 	}
 	trial.WriteScenarioToHeader(head, s)
 	t.record(history.Event{Kind: history.KindTrial, Trial: head})
@@ -134,12 +138,23 @@ func (w *world) awaitApp() {
 }
 
 func (w *world) place(o scenario.Order) {
+	w.call(history.Call{Order: o.Order, Customer: o.Customer, Operation: w.operation}, func(t *thread) bool {
+		if w.request != nil {
+			return w.request.serve(t, w.request.steps())
+		}
+		return placeOrder(t, o.Order)
+	})
+}
+
+// call lets the app serve a request, and waits for its answer or its death.
+func (w *world) call(c history.Call, serve func(*thread) bool) {
 	w.awaitApp()
-	app, answer, hasEnded := w.processes[faults.App], history.Answer{Op: history.OpPlace, Order: o.Order, Outcome: history.Unknown}, false
-	w.record(history.Event{Kind: history.KindCall, Call: &history.Call{Op: history.OpPlace, Order: o.Order, Customer: o.Customer, Instance: app.instance.String()}})
+	app, answer, hasEnded := w.processes[faults.App], history.Answer{Op: history.OpPlace, Order: c.Order, Outcome: history.Unknown}, false
+	c.Op, c.Instance = history.OpPlace, app.instance.String()
+	w.record(history.Event{Kind: history.KindCall, Call: &c})
 	w.spawn(app, func(t *thread) {
 		defer func() { hasEnded = true }()
-		if placeOrder(t, o.Order) {
+		if serve(t) {
 			answer.Outcome = history.OK
 		}
 	})
@@ -197,7 +212,9 @@ func (w *world) finish(s scenario.Scenario) {
 	}
 	w.record(history.Event{Kind: history.KindQuiesced})
 	w.changed = allLedgers
-	w.readLedgers(true)
+	if w.readLedgers(true); w.request != nil {
+		w.finishRoute()
+	}
 	w.recordLedger(history.Ledger{Name: history.LedgerCommits, Final: true, Commits: slices.Clip(w.commits)})
 	w.record(history.Event{Kind: history.KindEnd})
 }

@@ -20,6 +20,8 @@ func (t *playedTrial) probe(o outlook.Outlook) {
 	case p.Kind == history.ProbeRestart:
 		record()
 		t.restart(p.Role)
+	case p.Kind == history.ProbeOrder && t.request != nil: // it cannot be repeated
+		record()
 	case p.Kind == history.ProbeOrder:
 		p.Order = "o" + strconv.Itoa(1000+len(t.extraOrders))
 		t.extraOrders = append(t.extraOrders, p.Order)
@@ -51,7 +53,7 @@ func (w *world) moveClock(by time.Duration) {
 }
 
 func (w *world) moveStoredTimes(p *history.Probe) {
-	const column = "outbox.claimed_until"
+	column := w.outboxTable() + ".claimed_until"
 	spared := outlook.SparedKeyTime(*p)
 	for key, at := range w.expiryByKey {
 		if left := at - w.serviceTime(); at != forEver && left > spared {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
 type relay struct {
@@ -17,7 +18,7 @@ type relay struct {
 }
 
 func runRelay(t *thread) {
-	r := &relay{t, t.newConn(faults.Postgres), t.newConn(faults.Broker), t.serviceTime() + t.LeaseTime}
+	r := &relay{t, t.newConn(faults.Postgres), t.newConn(t.outputServer()), t.serviceTime() + t.LeaseTime}
 	if t.Background.Heartbeat > 0 {
 		t.spawn(t.owner, sendHeartbeats)
 	}
@@ -91,7 +92,7 @@ func (r *relay) takeBatch() (batch []*outboxRow, ok bool) {
 	if r.Lease == LeaseInRow || r.Lease == LeaseInMemory {
 		return batch, r.update("claim", batch, func(row *outboxRow) { row.claimedUntil = r.leaseEnd() })
 	}
-	return batch, r.db.query(statement{label: "select outbox"}, func() int { return len(batch) })
+	return batch, r.db.query(statement{label: "select " + r.outboxTable()}, func() int { return len(batch) })
 }
 
 func (r *relay) leaseEnd() time.Duration {
@@ -152,6 +153,9 @@ func (r *relay) release(rest []*outboxRow) {
 }
 
 func (r *relay) publish(row *outboxRow) bool {
+	if q := r.request; q != nil {
+		return q.send(r.broker, row.item) && (!q.service.SendsTwice || q.send(r.broker, row.item))
+	}
 	id := "event-of-" + row.order
 	if r.Bug == ResendsWithNewIDs && row.isSent {
 		id += "-" + strconv.Itoa(len(r.stream))
@@ -164,15 +168,33 @@ func (r *relay) publish(row *outboxRow) bool {
 }
 
 func (r *relay) update(purpose string, rows []*outboxRow, set func(*outboxRow)) bool {
-	return r.db.query(statement{label: "update outbox", purpose: purpose}, func() int {
-		var changes []history.Changed
+	verb := "update "
+	if purpose == "mark" && r.request.deletesSentRows() {
+		verb = "delete "
+	}
+	return r.db.query(statement{label: verb + r.outboxTable(), purpose: purpose}, func() int {
 		for _, row := range rows {
 			set(row)
-			changes = append(changes, change(history.ChangeUpdate, "outbox", row.order))
 		}
-		if len(changes) > 0 {
-			r.commit(0, changes...)
+		if len(rows) > 0 {
+			r.commitUpdates(rows)
 		}
 		return len(rows)
 	})
+}
+
+func (r *relay) commitUpdates(rows []*outboxRow) {
+	if r.request != nil {
+		var raw []outboxrow.Change
+		for _, row := range rows {
+			raw = append(raw, r.request.storedRow(outboxrow.Update, row))
+		}
+		r.db.commitRaw(0, raw...)
+		return
+	}
+	var changes []history.Changed
+	for _, row := range rows {
+		changes = append(changes, change(history.ChangeUpdate, "outbox", row.order))
+	}
+	r.commit(0, changes...)
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
@@ -17,6 +19,9 @@ type servers struct {
 
 	stream        []*entry
 	hasSubscriber bool
+	// Only a route has mails and deliveries.
+	mails      []*entry
+	deliveries []footprint.Delivery
 
 	expiryByKey map[string]time.Duration
 	jobs        []string
@@ -28,7 +33,9 @@ type servers struct {
 }
 
 type outboxRow struct {
+	// The row of a route has an item in place of an order.
 	order    string
+	item     *item
 	isSent   bool
 	attempts int
 	// claimedUntil is [forEver] for a claim that stores no time.
@@ -37,6 +44,9 @@ type outboxRow struct {
 
 type entry struct {
 	history.Message
+	// item and raw are set for the message of a route.
+	item                 *item
+	raw                  route.Message
 	isDelivered, isAcked bool
 	// redeliverAt is in real time, because NATS does not follow the clock.
 	redeliverAt time.Duration
@@ -98,9 +108,10 @@ func change(kind, table string, orders ...string) history.Changed {
 func (w *world) readLedgers(isFinal bool) {
 	for ledger := ordersLedger; w.changed != 0; ledger <<= 1 {
 		if w.changed&ledger != 0 && (ledger != pendingLedger || w.HasPendingQuery) {
-			reading := w.read(ledger)
-			reading.Final = isFinal
-			w.recordLedger(reading)
+			for _, reading := range w.readingsOf(ledger) {
+				reading.Final = isFinal
+				w.recordLedger(reading)
+			}
 		}
 		w.changed &^= ledger
 	}
@@ -108,6 +119,21 @@ func (w *world) readLedgers(isFinal bool) {
 
 func (w *world) recordLedger(l history.Ledger) {
 	w.record(history.Event{Kind: history.KindLedger, Ledger: &l})
+}
+
+func (w *world) readingsOf(ledger ledgerSet) []history.Ledger {
+	if w.request != nil {
+		return w.readOfRoute(ledger)
+	}
+	return []history.Ledger{w.read(ledger)}
+}
+
+func logOf(entries []*entry) []history.Message {
+	log := make([]history.Message, len(entries))
+	for i, e := range entries {
+		log[i] = e.Message
+	}
+	return log
 }
 
 func (w *world) read(ledger ledgerSet) history.Ledger {
@@ -119,11 +145,7 @@ func (w *world) read(ledger ledgerSet) history.Ledger {
 	case backlogLedger:
 		return w.readBacklog()
 	case logLedger:
-		log := make([]history.Message, len(w.stream))
-		for i, e := range w.stream {
-			log[i] = e.Message
-		}
-		return history.Ledger{Name: history.LedgerLog, Log: log}
+		return history.Ledger{Name: history.LedgerLog, Log: logOf(w.stream)}
 	default:
 		return history.Ledger{Name: history.LedgerPending, Pending: new(count(w.rows, func(r *outboxRow) bool { return !r.isSent }))}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-var outboxCount = flag.Int("outboxes", 1000, "how many outboxes the simulator draws")
+var outboxCount = flag.Int("outboxes", 1000, "how many outboxes the simulator draws; it draws a tenth as many services with routes")
 
 func TestMain(m *testing.M) {
 	harness.Child()
@@ -27,8 +27,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// checkDraws calls check with a function that simulates a draw, and that fails the test for a wrong verdict or an endless run.
-func checkDraws(t *testing.T, count int, check func(*rapid.T, func(draw) verdict)) {
+func setDrawCount(t *testing.T, count int) {
 	t.Helper()
 	if testing.Short() {
 		count *= 5 // rapid then runs only a fifth of its checks
@@ -36,6 +35,12 @@ func checkDraws(t *testing.T, count int, check func(*rapid.T, func(draw) verdict
 	if err := flag.Set("rapid.checks", strconv.Itoa(count)); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// checkDraws calls check with a function that simulates a draw, and that fails the test for a wrong verdict or an endless run.
+func checkDraws(t *testing.T, count int, check func(*rapid.T, func(draw) verdict)) {
+	t.Helper()
+	setDrawCount(t, count)
 	dir := t.TempDir()
 	rapid.Check(t, func(rt *rapid.T) {
 		check(rt, func(d draw) verdict {

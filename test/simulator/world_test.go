@@ -16,6 +16,10 @@ type world struct {
 	servers
 	nemesis
 
+	// request and operation are nil unless the trial is of a route.
+	request   *request
+	operation *history.Operation
+
 	events []history.Event
 	fold   *outlook.Fold
 	// now is the history's time. skipped is the part of it that was not real, and uncounted is what the time probes have added.
@@ -29,6 +33,15 @@ type world struct {
 	processes   map[faults.Role]*process
 	connCount   int
 	countByName map[exchangeName]int
+}
+
+func newWorld(o Outbox) *world {
+	const usualEventCount = 256
+	return &world{
+		Outbox: o, events: make([]history.Event, 0, usualEventCount), fold: outlook.New(nil), now: time.Millisecond,
+		servers: servers{expiryByKey: map[string]time.Duration{}, realExpiryByKey: map[string]time.Duration{}, changed: allLedgers}, nemesis: nemesis{isCutOff: map[faults.Link]bool{}},
+		processes: map[faults.Role]*process{}, countByName: map[exchangeName]int{},
+	}
 }
 
 // forEver is a time that no trial reaches.
