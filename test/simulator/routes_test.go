@@ -153,3 +153,42 @@ func TestSimulatedRoutesGetNoWrongVerdict(t *testing.T) {
 		t.Errorf("no draw has shown %q", missed)
 	}
 }
+
+// serviceWithInvitation has a second route with many commits. Only the first route of a relay gets the faults of an order.
+func serviceWithInvitation(bug RouteBug, items int) Service {
+	first := Route{Bug: NoRouteBug, Storage: InOutbox, Change: history.ChangeInsert, Items: 1, ItemsPerCommit: 1, Limiter: NoLimiter, Audit: Nowhere, Handler: IgnoresEvent}
+	second := first
+	second.Bug, second.Preparations, second.Audit, second.Items, second.CorrectCommits = bug, 3, WithOutputs, items, items-1
+	return Service{Outbox: ordinaryDraw().Outbox, Table: "spool", IDs: SerialIDs, Routes: []Route{first, second}}
+}
+
+func TestASimulatedDualWriteAfterThreeCommitsFails(t *testing.T) {
+	for _, bug := range []RouteBug{RowAfterCommit, NoRouteBug} {
+		if _, err := serviceWithInvitation(bug, 1).judgeRoutes(t.Context(), t.TempDir()); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestASimulatedLaterGhostGetsItsCause(t *testing.T) {
+	for bug, want := range map[RouteBug]string{SendsBeforeCommit: "published-uncommitted", RowBeforeCommit: "row-without-order"} {
+		run, err := serviceWithInvitation(bug, 2).plan(t.Context(), t.TempDir())
+		if err == nil {
+			err = run.RunCells(t.Context(), "sweep", lists.Keep(run.cells, func(c plan.Cell) bool { return c.Fault.At.Link.Is(faults.App) }))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		var causes []string
+		for _, p := range run.Result().Properties {
+			for _, seen := range p.Seen {
+				if p.Claimed {
+					causes = append(causes, seen.Cause)
+				}
+			}
+		}
+		if !slices.Equal(slices.Compact(causes), []string{want}) {
+			t.Errorf("%s: the causes are %q, want %s", bug, causes, want)
+		}
+	}
+}
