@@ -60,14 +60,15 @@ func newInitCommand(a *cliApp) *cobra.Command {
 		Short: "Watch a service, write its manifest, and test it",
 		Long: `In the folder of a built service, init proposes its processes, settings and schema
 from the files there, and takes its requests from OpenAPI or an .http file.
-It starts the service against its own database and broker, places a few
-orders, and watches: which row holds an order, which row is written with it, which
-message names it, and which value stays the same in a duplicate. Further requests,
-such as a payment or a cancellation, become operations.
+With --record, it takes the requests that you or your tests send instead. It starts
+the service against its own database and broker. Each kind of request that leads to
+an event, a call or a mail becomes a route, and is tested as it was sent. See
+docs/guides/recording.md.
 
-With --record, it takes the requests that you or your tests send instead. Each kind
-that leads to an event, a call or a mail becomes a route, and is tested as it was
-sent. See docs/guides/recording.md.
+With --request, it repeats the first request as an order, and watches: which row
+holds an order, which message names it, and which value stays the same in a
+duplicate. Later requests that name the order, such as a payment, become operations,
+and the others become routes.
 
 It writes what it saw into a manifest, marks what it could not see, and then does
 what outboxtest run --quick does. On Linux the service runs in a network of its own,
@@ -159,7 +160,9 @@ func (c *initCommand) run(cmd *cobra.Command, _ []string) (verdict properties.Ve
 		}
 	}
 	if c.startsNothing || !canStart {
-		c.service.Prepare(false)
+		if c.service.Prepare(false); c.service.HasList() {
+			c.service.TakeListUnseen()
+		}
 		if _, err := c.writeManifest(path); err != nil {
 			return "", err
 		}
@@ -170,7 +173,7 @@ func (c *initCommand) run(cmd *cobra.Command, _ []string) (verdict properties.Ve
 }
 
 func (c *initCommand) startServersAndWatch(ctx context.Context, o harness.Options, path string) (verdict properties.Verdict, err error) {
-	if c.records {
+	if c.records || c.service.HasList() {
 		if err := c.openRecorder(); err != nil {
 			return "", err
 		}
@@ -199,7 +202,7 @@ func (c *initCommand) printStarts(found *watch.Findings) {
 	case found != nil && found.Failure != nil:
 		c.attempts.end(found.Failure.What)
 		c.attempts.printAttempts()
-	case found == nil, found.WasStopped, found.Committed.Why == "":
+	case found == nil, found.WasStopped, found.Committed.Why == "" && !c.service.HasList():
 		c.attempts.printAttempts()
 	default:
 		c.attempts.end("")
@@ -224,7 +227,7 @@ func (c *initCommand) askForMissing(ctx context.Context, parts ...watch.Part) er
 // watchAndTest watches the service and writes the manifest, however far it got. It then runs the quick plan.
 func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o harness.Options, path string) (properties.Verdict, error) {
 	found, err := c.watchService(ctx, session.Of(session.Handle(*s)), path)
-	if err != nil && c.records && !c.recorder.HasRequests() { // there is nothing to keep
+	if err != nil && c.records { // there is nothing to keep
 		return "", addFlagNamesToManifestErrors(err)
 	}
 	target, writeErr := c.writeManifest(path)
@@ -248,8 +251,13 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 		c.linePrinter.printLineToPaste("next", c.serverFlags.nextCommand("run", path, "--quick"))
 		return properties.Pass, nil
 	}
-	c.linePrinter.printLineToPaste("test", c.serverFlags.nextCommand("run", path, "--quick", "--stop-at-first"))
-	o.Quick, o.StopAtFirst = true, true // the proof of each further violation may take minutes, and the verdict is known
+	// The proof of each further violation may take minutes. That is worth it only for routes, of which each has its own code.
+	o.Quick, o.StopAtFirst = true, target.Requests == nil
+	words := []string{"run", path, "--quick"}
+	if o.StopAtFirst {
+		words = append(words, "--stop-at-first")
+	}
+	c.linePrinter.printLineToPaste("test", c.serverFlags.nextCommand(words...))
 	session.Of(session.Handle(*s)).UseSchemaByApp(target, found.SchemaByApp)
 	run := runCommand{app: c.app}
 	verdict, err := run.runAndReport(ctx, target, o, func(use func(*harness.Session) error) error {

@@ -22,6 +22,7 @@ func (c *initCommand) wayOnAfter(found *watch.Findings) wayOn {
 		return wayOn{needsDump: true, needsRecording: c.service.HasNoSourceOfRequests()}
 	case found.IsUnpolled:
 		return wayOn{needsRelay: true}
+	case step == diagnosis.Event: // the requests have worked
 	case step == diagnosis.App, step == diagnosis.Build:
 		return wayOn{needsStart: true}
 	case c.mayBeMistyped(found.Refusal):
@@ -94,7 +95,7 @@ func (c *initCommand) printWayOn(way wayOn, learned []string) {
 
 // printNextAttempt follows a failure. The requests that init has made up are there for the user to correct.
 func (c *initCommand) printNextAttempt(found *watch.Findings) {
-	for _, text := range c.service.TriedRequests(found) {
+	for _, text := range c.service.TriedRequests() {
 		c.linePrinter.printLineToPaste("tried", text)
 	}
 	c.printWayOn(c.wayOnAfter(found), c.service.LearnedFlags(found))

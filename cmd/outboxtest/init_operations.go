@@ -20,8 +20,8 @@ func (c *initCommand) printOperations(found *watch.Findings) {
 		if o.Events != nil {
 			parts = append(parts, "events "+strings.Join(o.Events, ", "))
 		}
-		if key, query := o.Query(); query != "" {
-			parts = append(parts, key+" "+query)
+		if o.Changes != "" {
+			parts = append(parts, "changes "+o.Changes)
 		}
 		lines.printLineToPaste("operation", strings.TrimSuffix(o.Name+": "+strings.Join(parts, "; "), ": "))
 	}

@@ -29,9 +29,9 @@ func initParts() []initPart {
 		{watch.Start, "the `COMMAND` that starts the service", "Which command starts the service?", "./service"},
 		// The setup is read first, because a request may use its answers.
 		{watch.Setup, "a `REQUEST` that comes before the first order, such as a login, an SQL file, or sql followed by statements; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
-		{watch.Request, "the `REQUEST` that places one order: a curl or grpcurl command, or any other command; repeat the flag for each further operation, which uses a field of an earlier answer as $NAME", "Which request places one order?",
+		{watch.Request, "the `REQUEST` that places one order: a curl or grpcurl command, or any other command; repeat the flag for each further operation or route, which uses a field of an earlier answer as $NAME", "Which request places one order?",
 			`curl -X POST localhost:8080/orders -d '{"sku":"a","note":"x"}'`},
-		{watch.Requests, "take the requests from a `FILE`: the HAR file of a browser or an end-to-end test, an .http file, or an OpenAPI document", "", ""},
+		{watch.Requests, "take the routes from a `FILE`: the HAR file of a browser or an end-to-end test, an .http file, or an OpenAPI document", "", ""},
 		{watch.Order, "like --request, as `TEXT`: POST /orders and a body, or sql followed by statements, or stdio", "", ""},
 		{watch.Service, "a side service such as a cache or a mock, as `PORT=COMMAND`: the port at which your service expects it, and a command that listens on {{.Port}}; the flag may be repeated", "", ""},
 		{watch.EnvFile, "give the processes the variables of this `FILE`, in place of those in .env; the flag may be repeated", "", ""},

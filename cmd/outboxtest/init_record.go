@@ -62,29 +62,48 @@ func (c *initCommand) openRecorder() (err error) {
 	o.AwaitEnter = dialogue.NewTerminal(c.app.stdin, c.app.stderr).AwaitEnter
 	o.ShowOutput = func(line string) { fmt.Fprintln(c.app.stderr, "  "+line) }
 	c.recorder, err = c.service.NewRecorder(o)
-	return explainRecordError(err)
+	return c.explainRecordError(err)
 }
 
-// recordAndWatch only watches if there is no --record.
+// recordAndWatch looks for an order only if the user has typed one. All other requests become routes.
 func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session, path string) (*watch.Findings, error) {
-	if !c.records {
-		return c.service.Watch(ctx, s)
+	if c.recorder != nil {
+		return c.recordRoutes(ctx, s, path)
 	}
+	watched, err := c.service.Watch(ctx, s)
+	if err != nil || !c.service.HasList() {
+		return watched, err
+	}
+	if err := c.openRecorder(); err != nil {
+		return nil, err
+	}
+	found, err := c.recordRoutes(ctx, s, path)
+	if err == nil && found.Failure != nil && c.service.ReturnToOrder(watched) {
+		watched.LogsDir = found.LogsDir
+		return watched, nil
+	}
+	return found, err
+}
+
+// recordRoutes returns findings with a failure unless the draft has got routes.
+func (c *initCommand) recordRoutes(ctx context.Context, s *session.Session, path string) (*watch.Findings, error) {
 	found, err := c.recorder.Record(ctx, s)
 	if found != nil || err != nil {
-		return found, explainRecordError(err)
+		return found, c.explainRecordError(err)
 	}
-	if hasRoutes, err := c.findRoutesOfRecording(ctx, s, path); hasRoutes || err != nil {
-		return c.recorder.LastStart(), err
+	hasRoutes, err := c.findRoutesOfRecording(ctx, s, path)
+	if found = c.recorder.LastStart(); !hasRoutes && err == nil {
+		found.Failure, found.LogsDir = c.recorder.FailureWithoutRoute(), "" // later starts have replaced the logs
 	}
-	// A job queue without messages, or a login that lives in memory, can still be tested with orders.
-	found, err = c.recorder.DeriveOrder(ctx, s)
-	return found, explainRecordError(err)
+	return found, err
 }
 
-func explainRecordError(err error) error {
-	if errors.As(err, new(watch.RecordError)) {
+func (c *initCommand) explainRecordError(err error) error {
+	switch {
+	case !errors.As(err, new(watch.RecordError)):
+		return err
+	case c.records:
 		return exit.BadInput("--record: %v", err)
 	}
-	return err
+	return exit.BadInput("%v", err)
 }

@@ -25,6 +25,9 @@ const recordingSuffix = ".requests.json"
 
 // findRoutesOfRecording reports whether the recording has a route that can be judged. The draft then has those routes, and no order.
 func (c *initCommand) findRoutesOfRecording(ctx context.Context, s *session.Session, path string) (bool, error) {
+	if !c.records {
+		return c.findRoutes(ctx, s, manifest.Requests{Send: c.recorder.Sent()})
+	}
 	if len(c.recordOptions.Command) > 0 {
 		requests, err := c.requestsOfCommand(filepath.Dir(path))
 		if err != nil {
@@ -75,8 +78,8 @@ func (c *initCommand) saveRecording(file string) error {
 
 // findRoutes gives the draft the keys requests and routes, if one of the requests has a route that can be judged.
 func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, requests manifest.Requests) (bool, error) {
-	target, canHaveRoutes, err := c.service.TargetWith(requests)
-	if !canHaveRoutes {
+	target, err := c.service.TargetWith(requests)
+	if err != nil {
 		return false, err
 	}
 	c.linePrinter.printLabeledLine("routes", "sending each kind of request again from the state before it, to see what it owes")
@@ -132,11 +135,11 @@ func routesAsLists(entries map[string]manifest.Route) map[string]map[string][]st
 	return all
 }
 
-// completeOrders asks for the keys that the orders lack, and tries the requests that have nothing to do with them as routes.
+// completeOrders asks for the keys that the orders lack, and tries the requests that are no operations as routes.
 func (c *initCommand) completeOrders(ctx context.Context, s *session.Session, found *watch.Findings) error {
 	err := c.askForMissing(ctx, watch.Committed, watch.EventOrder, watch.EventID)
-	if unrelated := found.Operations.Unrelated; err == nil && len(unrelated) > 0 && len(c.service.Finish()) == 0 {
-		_, err = c.findRoutes(ctx, s, manifest.Requests{Send: unrelated})
+	if others := found.Operations.Others; err == nil && len(others) > 0 && len(c.service.Finish()) == 0 {
+		_, err = c.findRoutes(ctx, s, manifest.Requests{Send: others})
 	}
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
@@ -45,41 +44,10 @@ func (t *Table) AsText(value string) string {
 	return value + "::text"
 }
 
-// EqualAcrossTypes compares two columns whose types are of different families.
-func (t *Table) EqualAcrossTypes(left, leftFamily, right, rightFamily string) string {
-	const asBytes = "%s = UNHEX(REPLACE(%s, '-', ''))"
-	switch {
-	case t.isMySQL() && leftFamily == "uuid":
-		return fmt.Sprintf(asBytes, left, right)
-	case t.isMySQL() && rightFamily == "uuid":
-		return fmt.Sprintf(asBytes, right, left)
-	}
-	return t.AsText(left) + " = " + t.AsText(right)
-}
-
 // Differs is true for NULL too.
 func (t *Table) Differs(value, other string) string {
 	if t.isMySQL() {
 		return fmt.Sprintf("NOT (%s <=> %s)", value, other)
 	}
 	return value + " IS DISTINCT FROM " + other
-}
-
-// StartsWith returns the condition that a value has the prefix.
-func (t *Table) StartsWith(value, prefix string) string {
-	if t.isMySQL() {
-		return fmt.Sprintf("LEFT(%s, %d) = %s", value, utf8.RuneCountInString(prefix), t.Literal(prefix))
-	}
-	return fmt.Sprintf("starts_with(%s, %s)", value, t.Literal(prefix))
-}
-
-// Member returns the text of a member of the JSON document in a column, or NULL. Commas join the keys of the path.
-func (t *Table) Member(column, columnType, path string) string {
-	if !t.isMySQL() {
-		return column + "::jsonb #>> " + t.Literal("{"+path+"}")
-	}
-	if columnType == "bytea" {
-		column = "CONVERT(" + column + " USING utf8mb4)"
-	}
-	return fmt.Sprintf(`NULLIF(JSON_UNQUOTE(JSON_EXTRACT(%s, '$."%s"')), 'null')`, column, strings.ReplaceAll(path, ",", `"."`))
 }

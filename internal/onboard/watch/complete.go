@@ -89,9 +89,9 @@ func (f *Findings) fillInOperations(m *manifest.Manifest, takesEvents bool) (lea
 	maps.Copy(operations, m.Operations)
 	for _, seen := range f.seenOperations() {
 		o := operations[seen.Name]
-		if key, query := seen.Query(); query != "" { // none is looked for if the manifest has one
-			o.Committed, o.Gone, o.Changes = seen.Committed, seen.Gone, seen.Changes
-			learned = append(learned, fmt.Sprintf("%s.%s: %s", manifest.OperationKey(seen.Name), key, query))
+		if seen.Changes != "" { // none is looked for if the manifest has a query or a table
+			o.Changes = seen.Changes
+			learned = append(learned, fmt.Sprintf("%s.changes: %s", manifest.OperationKey(seen.Name), seen.Changes))
 		}
 		if o.Events == nil && seen.Events != nil && takesEvents {
 			o.Events, learned = seen.Events, append(learned, manifest.OperationKey(seen.Name)+".events: "+draft.OneLine(seen.Events))

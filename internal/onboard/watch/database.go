@@ -37,7 +37,7 @@ func (w *watcher) readTablesOf(ctx context.Context, db database.Database) (map[s
 
 // read returns all that the service has committed and published so far.
 func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, error) {
-	seen := infer.Seen{Orders: orders, OrderRule: w.OrderRule, IDRule: w.IDRule, MayBeCache: w.MayBeCache && !w.traffic.hasDelivery(), Type: infer.Key{Value: w.Target.Event.Type}, StepTables: w.stepTables, Transition: w.transition, HasTriedOnFirstOrder: w.sentBeforeOrders > 0}
+	seen := infer.Seen{Orders: orders, OrderRule: w.OrderRule, IDRule: w.IDRule, MayBeCache: w.MayBeCache && !w.traffic.hasDelivery(), Type: infer.Key{Value: w.Target.Event.Type}, StepTables: w.stepTables, HasTriedOnFirstOrder: w.sentBeforeOrders > 0}
 	if w.Target.Handlers != nil {
 		seen.CallTimes = w.callTimes
 	} else {

@@ -198,7 +198,7 @@ func (in *Init) valueOf(s hints.Setting) (value string, ok bool) {
 	}
 	value = in.trialValueOf(s)
 	// The service would refuse the key of the user's requests if it had another.
-	if own := manifest.Escape(s.Value); own != value && own != "" && slices.Contains(requestWordPattern.FindAllString(fmt.Sprint(m.App.Place, m.Setup), -1), own) {
+	if own := manifest.Escape(s.Value); own != value && own != "" && slices.Contains(requestWordPattern.FindAllString(fmt.Sprint(m.App.Place, m.Setup, in.list), -1), own) {
 		return own, true
 	}
 	return value, true

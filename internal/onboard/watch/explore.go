@@ -13,7 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
-// sampleCount is the number of orders on which an operation is watched. What differs between them belongs in no query.
+// sampleCount is the number of orders on which an operation is watched. One could show a change by chance.
 const sampleCount = 2
 
 // operation is a request that is tried on orders, or that has worked on them.
@@ -26,6 +26,10 @@ type operation struct {
 	while manifest.EventState
 	// neededBy is set if after is only what the named operation needs besides this one.
 	neededBy string
+	// table is the value of the key changes.
+	table string
+	// given is zero for place, and for an operation of a manifest.
+	given GivenRequest
 	// sample has the answers to the requests for one order.
 	sample []exchange
 	// addsRowToOrders means that the table of the orders got another row with the order's name, as an event store does.
@@ -43,10 +47,6 @@ func (o *operation) chain() []*operation {
 		return []*operation{o}
 	}
 	return append(o.after.chain(), o)
-}
-
-func (o *operation) inferred() infer.Operation {
-	return infer.Operation{Name: o.name, RequestText: request.Text(*o.last())}
 }
 
 // explorer tries the user's later requests on orders in the states that the earlier ones lead to.
@@ -87,6 +87,7 @@ func (w *watcher) exploreOperations(ctx context.Context, watched infer.Seen) (*e
 		return x, x.watchListed(ctx)
 	}
 	for i, given := range w.laterRequests {
+		overtakenCount := len(w.overtaken)
 		whyNot, err := x.explore(ctx, given, i)
 		if refusal, ok := errors.AsType[*earlierRefusal](err); ok {
 			whyNot, err = refusal.Error(), nil
@@ -94,8 +95,10 @@ func (w *watcher) exploreOperations(ctx context.Context, watched infer.Seen) (*e
 		if err != nil {
 			return nil, err
 		}
-		if whyNot != "" {
-			w.found.Operations.leaveOut(given.last(), whyNot)
+		if whyNot != "" && len(w.overtaken) > overtakenCount { // no events are held back for a route
+			w.found.Operations.leaveOut(given.Request, whyNot)
+		} else if whyNot != "" {
+			x.addLeftover(given, whyNot)
 		}
 	}
 	return x, nil
@@ -132,23 +135,20 @@ func (x *explorer) explore(ctx context.Context, given GivenRequest, n int) (whyN
 		names, answers = append(names, earlier.name), append(answers, earlier.sample...)
 	}
 	answers = append(answers, place.sample...) // $ID means the order, and not what was done to it last
-	o := &operation{requests: cloneRequests(given.Steps)}
-	for _, r := range o.requests {
-		if refusal := x.bindVariables(r, answers); refusal != nil {
-			return describeRefusal(refusal), nil
-		}
-		*r, answers = request.WithRepeats(*r, x.typedPlace, x.freshFields), append(answers, exchange{request: r})
+	o := &operation{given: given, requests: cloneRequests([]manifest.Request{given.Request})}
+	if refusal := x.bindVariables(o.last(), answers); refusal != nil {
+		return describeRefusal(refusal), nil
 	}
+	*o.last() = request.WithRepeats(*o.last(), x.typedPlace, x.freshFields)
 	o.name = request.OperationName(*o.last(), names)
 	if !x.hasValuesFor(o, nil) {
 		return x.findPrerequisite(ctx, o, n)
 	}
 	// The request needs no answer about an order, so it may create one.
-	creator := &operation{name: o.name, requests: cloneRequests(plainRequests(o.requests))}
+	creator := &operation{name: o.name, given: given, requests: cloneRequests(plainRequests(o.requests))}
 	if !request.NamesOrder(*o.last()) {
 		whyNot, err := x.tryAsCreator(ctx, creator)
 		if whyNot != "" {
-			x.takeAsUnrelated(o)
 			whyNot = "it neither names an order, as with $ID or a value of the first request, nor creates one: " + whyNot
 		}
 		return whyNot, err
@@ -294,4 +294,11 @@ func (o *operation) describeAfter() string {
 		return fmt.Sprintf("The request also works without %s, but %s needs both.", o.after.name, o.neededBy)
 	}
 	return fmt.Sprintf("The request worked after %s, and after no shorter chain of operations.", o.after.name)
+}
+
+func (x *explorer) names() (names []string) {
+	for _, o := range x.operations {
+		names = append(names, o.name)
+	}
+	return names
 }

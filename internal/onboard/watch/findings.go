@@ -24,6 +24,10 @@ type Findings struct {
 	// Place is the request with which the service takes one order after another, and PlaceWhy says how it was found.
 	Place    manifest.Request
 	PlaceWhy string
+	// hasCommitted means that a request that was tried as Place has changed a row.
+	hasCommitted bool
+	// sent is what has become of [Options.list].
+	sent sentList
 	// PlaceSteps come before Place for each order.
 	PlaceSteps []manifest.Request
 	Operations Operations

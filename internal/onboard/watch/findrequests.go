@@ -64,10 +64,12 @@ func (in *Init) parseDocument(path string) (isDocument bool, _ error) {
 	return true, nil
 }
 
-func (in *Init) lacksRequests() bool {
+func (in *Init) hasOrder() bool {
 	app := in.Draft.Manifest.App
-	return len(app.Place)+len(app.SQL) == 0 && !app.Stdio
+	return len(app.Place)+len(app.SQL) > 0 || app.Stdio
 }
+
+func (in *Init) lacksRequests() bool { return !in.hasOrder() && !in.HasList() }
 
 // HasNoSourceOfRequests reports whether neither the user nor the folder has any. Call it after [Init.ProposeRequests].
 func (in *Init) HasNoSourceOfRequests() bool {
@@ -88,25 +90,17 @@ func (in *Init) surveyOptions() *SurveyOptions {
 }
 
 // takePlan takes the requests that a survey has found, or else those of a file or of the user. It returns why the service is
-// started again, or "".
+// started again, or "". A list is left to a [Recorder].
 func (in *Init) takePlan(ctx context.Context, f *Findings) (why string, _ error) {
 	if in.Plan = *f.Plan; len(in.Plan.Requests) == 0 {
 		return in.tryOtherRequests(ctx)
 	}
 	m := &in.Draft.Manifest
-	m.Setup = append(m.Setup, in.Plan.Setup...)
-	for _, r := range in.Plan.Steps {
-		keys, _ := splitFields(r)
-		in.requests = append(in.requests, GivenRequest{Steps: []manifest.Request{request.WithFresh(r, keys...)}, OnlyPrepares: true})
-	}
-	for _, r := range in.Plan.Requests {
-		in.requests = append(in.requests, GivenRequest{Steps: []manifest.Request{r}})
-	}
-	in.guessPlace()
-	return fmt.Sprintf("%s places an order. The service gets an empty database for the next requests.", in.Plan.Requests[0].Name()), nil
+	m.Setup, in.list = append(m.Setup, in.Plan.Setup...), in.Plan.Requests
+	return "", nil
 }
 
-// tryOtherRequests follows a survey in which no route has placed an order.
+// tryOtherRequests follows a survey in which no route has worked.
 func (in *Init) tryOtherRequests(ctx context.Context) (why string, _ error) {
 	// Without isolation, the command might fill the user's own database.
 	if m, seed := in.Draft.Manifest, in.Folder.Seed; m.Isolate && len(m.Setup) == 0 && len(in.Plan.Refused) > 0 {
@@ -119,7 +113,8 @@ func (in *Init) tryOtherRequests(ctx context.Context) (why string, _ error) {
 		err := in.parseRecording(filepath.Join(in.dir, name))
 		if err == nil {
 			in.Plan = survey.Plan{}
-			return name + " has requests.", nil
+			in.Tell(LabelRetry, name+" has requests.")
+			return "", nil
 		}
 		in.Tell(string(Requests), err.Error())
 	}
@@ -146,12 +141,9 @@ func (in *Init) LearnedFlags(f *Findings) (words []string) {
 	return words
 }
 
-// TriedRequests returns the likeliest steps to an order that a survey has sent, if no order got in. --setup and --request take each.
-func (in *Init) TriedRequests(f *Findings) (texts []string) {
-	if f.Committed.Why != "" {
-		return nil
-	}
-	for _, step := range in.Plan.UpToFirstOrder() {
+// TriedRequests returns the likeliest request of a survey in which none has worked, after those that it needs. --setup and --request take each.
+func (in *Init) TriedRequests() (texts []string) {
+	for _, step := range in.Plan.Refused {
 		text := "sql " + step.SQL
 		if step.SQL == "" {
 			text = request.AsCurl(step.Request, cmp.Or(in.Draft.Manifest.App.Port, usualPort))

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/httpfile"
@@ -17,25 +18,21 @@ import (
 
 // GivenRequest is one of several requests that the user gave.
 type GivenRequest struct {
-	// Steps ends with the request. The reads whose values it needs come before it.
-	Steps []manifest.Request
-	// OnlyPrepares means that the request is known not to create the order.
-	OnlyPrepares bool
-	port         int
+	manifest.Request
+	// number counts the requests from 0.
+	number, port int
 }
 
-func (g GivenRequest) last() manifest.Request { return g.Steps[len(g.Steps)-1] }
-
-// addRequest takes one more --request. Until the service shows otherwise, the first one that names an order creates it.
+// addRequest takes one more --request.
 func (in *Init) addRequest(parsed request.Parsed) {
-	in.requests = append(in.requests, GivenRequest{Steps: []manifest.Request{parsed.Request}, port: parsed.Port})
+	in.requests = append(in.requests, GivenRequest{Request: parsed.Request, number: len(in.requests), port: parsed.Port})
 	countAt := func(port int) int {
 		return len(slices.DeleteFunc(slices.Clone(in.requests), func(g GivenRequest) bool { return g.port != port }))
 	}
 	if len(in.requests) == 1 || parsed.Port != 0 && (in.port == 0 || countAt(parsed.Port) >= countAt(in.port)) {
 		in.port = parsed.Port
 	}
-	in.guessPlace()
+	in.setPlace()
 }
 
 // requestsToApp returns the requests that go to the app's one port, and the others.
@@ -50,18 +47,24 @@ func (in *Init) requestsToApp() (own, others []GivenRequest) {
 	return own, others
 }
 
-// guessPlace sets app.place from the requests alone. It is all that --no-trial can write.
-func (in *Init) guessPlace() {
+// carriesToken is false for a request that only keeps a value new for something that an earlier one has created.
+func (g GivenRequest) carriesToken() bool {
+	return request.NamesOrder(g.Request) && (manifest.SavedNamesIn(g.HTTP) == nil || strings.Contains(request.Text(g.Request), ".Order"))
+}
+
+func requestsOf(given []GivenRequest) (requests []manifest.Request) {
+	for _, g := range given {
+		requests = append(requests, g.Request)
+	}
+	return requests
+}
+
+// setPlace lets app.place end with the first request that carries a token, or else with the very first.
+func (in *Init) setPlace() {
 	requests, _ := in.requestsToApp()
-	creator := slices.IndexFunc(requests, func(g GivenRequest) bool { return !g.OnlyPrepares && request.NamesOrder(g.last()) })
-	if creator < 0 {
-		creator = slices.IndexFunc(requests, func(g GivenRequest) bool { return !g.OnlyPrepares })
-	}
-	in.Draft.Manifest.App.Place = nil
-	for _, g := range requests[:creator+1] {
-		in.Draft.Manifest.App.Place = append(in.Draft.Manifest.App.Place, g.Steps...)
-	}
-	if delete(in.Draft.Notes, operationsKey); creator+1 < len(requests) {
+	last := max(0, slices.IndexFunc(requests, GivenRequest.carriesToken))
+	in.Draft.Manifest.App.Place = requestsOf(requests[:last+1])
+	if delete(in.Draft.Notes, operationsKey); last+1 < len(requests) {
 		in.Draft.Note(operationsKey, "operations: NOT SEEN: init writes the later requests only after it has watched them work.")
 	}
 }
@@ -78,7 +81,7 @@ func (in *Init) parseRecording(path string) error {
 	switch {
 	case err != nil:
 		return err
-	case len(in.requests) > 0:
+	case in.HasList():
 		return errors.New("give one file, with all requests in the order in which they work")
 	case info.IsDir():
 		return fmt.Errorf("%s is a folder; name a HAR file or an .http file", path)
@@ -93,23 +96,11 @@ func (in *Init) parseRecording(path string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	in.port = recording.Port
-	in.takeRecording(recording)
-	return nil
-}
-
-func (in *Init) takeRecording(recording har.Recording) {
-	m := &in.Draft.Manifest
-	if m.Setup = append(m.Setup, recording.Setup...); len(recording.Setup) > 0 {
-		in.Draft.Notes[Setup.Key()] = append(in.Draft.Notes[Setup.Key()], "The recording has these requests before the orders.")
-	}
-	for i, steps := range recording.Writes {
-		in.requests = append(in.requests, GivenRequest{Steps: steps, OnlyPrepares: i < recording.Creator})
-	}
+	in.port, in.list, m.Setup = recording.Port, recording.Requests, append(m.Setup, recording.Setup...)
 	for _, note := range recording.Notes {
 		in.Tell(string(Requests), note)
 	}
-	in.guessPlace()
+	return nil
 }
 
 func (in *Init) readRecording(path string, hasLogin bool) (har.Recording, error) {

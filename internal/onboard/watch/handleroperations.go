@@ -32,10 +32,6 @@ func (w *watcher) watchOperationsOfHandlers(ctx context.Context, ofPlace infer.S
 	if err != nil {
 		return err
 	}
-	queries, err := x.chooseQueries(ctx)
-	if err != nil {
-		return err
-	}
 	study, err := x.study(ctx)
 	if err != nil {
 		return err
@@ -57,7 +53,7 @@ func (w *watcher) watchOperationsOfHandlers(ctx context.Context, ofPlace infer.S
 		}
 	}
 	if len(x.operations) > 1 {
-		x.listOperations(queries)
+		x.listOperations()
 	}
 	return nil
 }

@@ -52,6 +52,10 @@ type Init struct {
 	requests          []GivenRequest
 	survey            SurveyOptions
 	createsTopicsLate bool
+	// list has the requests that are to become routes, and then the draft has no order. withOrder is the draft before it lost its order.
+	list       []manifest.Request
+	withOrder  *Init
+	hasStarted bool
 	// blurredStarts counts the starts that could not tell a guest's work from the relay's.
 	blurredStarts    int
 	rebuilds         []rebuild
@@ -144,6 +148,7 @@ func (in *Init) Prepare(isolates bool) {
 
 // Watch starts the service until it has seen an order become an event, or has nothing more to try. It puts what it saw
 // into the draft. The error is [targets.Problems] if what the user gave makes no valid manifest.
+// It ends early once [Init.HasList] is true.
 func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error) {
 	in.presumeAddresses()
 	in.presumeSchema()
@@ -159,6 +164,9 @@ func starterOn(s *session.Session) starter {
 
 func (in *Init) watchWith(ctx context.Context, start starter) (*Findings, error) {
 	found, err := in.startUntilSettled(ctx, start, maxStarts)
+	if in.hasStarted = true; in.HasList() {
+		return found, err
+	}
 	in.presumed = presumed{} // the failure of a further process says nothing against it
 	if err == nil {
 		found, err = in.findRelay(ctx, start, found)
@@ -167,6 +175,13 @@ func (in *Init) watchWith(ctx context.Context, start starter) (*Findings, error)
 		if err == nil && found.isComplete && found.Failure == nil {
 			found, err = find(ctx, start, found)
 		}
+	}
+	if err == nil && in.mayHaveOnlyRoutes(found) {
+		in.giveUpOrder(found)
+		return found, nil
+	}
+	if err == nil && found.isComplete {
+		err = in.tryLeftovers(ctx, start, found)
 	}
 	if found != nil {
 		in.take(found)
@@ -212,9 +227,9 @@ func (in *Init) startAndRevise(ctx context.Context, start starter, revise revise
 }
 
 func (in *Init) optionsFor(target targets.Target) Options {
-	m, isSurveyed := in.Draft.Manifest, len(in.Plan.Requests) > 0
+	m := in.Draft.Manifest
 	o := Options{
-		Target: target, Setup: m.Setup, QuotedNames: in.quotedNames, MayChangeRequest: true, Survey: in.surveyOptions(), SeeksAPIDocument: !isSurveyed,
+		Target: target, Setup: m.Setup, QuotedNames: in.quotedNames, MayChangeRequest: true, Survey: in.surveyOptions(), SeeksAPIDocument: true, list: in.list,
 		OrderRule: m.Event.Order, IDRule: m.Event.ID, // only the user has set them so far
 		ShouldStop: in.shouldRestart, NeedsOwnDatabase: in.needsOwnDatabase, IsPortGuessed: in.port == 0, MayBeCache: in.isCacheOnTrial(),
 		MayAddTopics: !in.isGiven[Topic.Key()], ConfiguredTopics: in.Folder.Topics(), DestinationsInTLS: in.destinationsInTLS,
@@ -227,7 +242,7 @@ func (in *Init) optionsFor(target targets.Target) Options {
 			return kind
 		},
 	}
-	if len(in.requests) > 1 || isSurveyed {
+	if len(in.requests) > 1 {
 		o.Requests, _ = in.requestsToApp()
 	}
 	if isRelayTried := in.isFork && in.triedConsumer == ""; isRelayTried || len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
@@ -243,11 +258,11 @@ func (in *Init) Target() (targets.Target, error) {
 	d := draft.Draft{Manifest: in.Draft.Manifest}
 	m := &d.Manifest
 	addStandIns(m)
-	if m.Setup, m.Operations = nil, nil; len(m.App.Place) > 0 || in.lacksRequests() {
+	if m.Setup, m.Operations = nil, nil; len(m.App.Place) > 0 || !in.hasOrder() {
 		m.App.Place = []manifest.Request{{HTTP: "POST /{{.Order}}"}}
 	}
 	t, err := manifest.Parse("the manifest", d.Render(""), manifest.Folder(in.dir), nil)
-	if t.Dir = in.dir; !in.lacksRequests() {
+	if t.Dir = in.dir; in.hasOrder() {
 		t.App.Place = in.Draft.Manifest.App.Place
 	}
 	manifest.ChangeConsumers(&t.Manifest, func(_ string, c *manifest.Consumer) { // its first start is the one to watch
@@ -378,6 +393,10 @@ func (in *Init) Finish() (missing []draft.Key) {
 	}
 	mark(Start.Key(), len(m.App.Start)+len(m.App.SQL) == 0, "the command that starts the service, such as [./service]")
 	if manifest.HasOnlyRoutes(*m) {
+		return missing
+	}
+	if in.HasList() {
+		mark(requestsKey, true, "the requests that lead to an event, such as {send: {http: POST /orders}}")
 		return missing
 	}
 	mark(Request.Key(), in.lacksRequests(), `the request that places an order, such as {http: POST /orders, body: '{"ref":"{{.Order}}"}'}`)

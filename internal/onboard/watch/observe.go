@@ -44,7 +44,7 @@ type Options struct {
 	Target targets.Target
 	// Setup are steps that come before the first order. They may use values of earlier answers that no rule saves yet.
 	Setup []manifest.SetupStep
-	// Requests replace the target's app.place, if the user gave several. One of them creates the order.
+	// Requests begin with those of the target's app.place. They are set only if the user gave several.
 	Requests []GivenRequest
 	// QuotedNames are the variables that the requests have in single quotes.
 	QuotedNames []string
@@ -85,7 +85,9 @@ type Options struct {
 	LacksDestination func([]isolate.Attempt) bool
 	// OnProgress is told what happens next. It may be nil.
 	OnProgress func(text string)
-	// recorder is set if the owner sends the requests.
+	// list is sent once, in place of any order.
+	list []manifest.Request
+	// recorder is set if the service gets only routes.
 	recorder *Recorder
 }
 
@@ -242,6 +244,9 @@ func (w *watcher) watch(ctx context.Context) error {
 	err := w.live.DB.SeparateSequences(ctx)
 	if w.live.BeginSchedule(); err != nil {
 		return err
+	}
+	if w.list != nil {
+		return w.sendList(ctx, func() {})
 	}
 	if w.Survey != nil {
 		return w.surveyRoutes(ctx)

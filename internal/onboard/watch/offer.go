@@ -54,6 +54,12 @@ func (w *watcher) offerToOwner(ctx context.Context, r *Recorder) error {
 		o.withDatabase(ctx, nil) // a request may still be reading
 		o.noteProcesses()
 	}()
+	if err := o.startAll(ctx); err != nil {
+		return err
+	}
+	if w.list != nil {
+		return o.playList(ctx)
+	}
 	if err := o.open(ctx); err != nil {
 		return err
 	}
@@ -85,8 +91,7 @@ func (o *offer) noteProcesses() {
 	}
 }
 
-// open invites the clients, unless the service is already seen to lack something.
-func (o *offer) open(ctx context.Context) error {
+func (o *offer) startAll(ctx context.Context) error {
 	r := o.recorder
 	if err := o.startRoles(ctx, o.startWorkers); err != nil {
 		return err
@@ -102,6 +107,26 @@ func (o *offer) open(ctx context.Context) error {
 		return o.app.NewError(target.StageOrder, "has no tables", "")
 	}
 	o.traffic.withLock(func() { o.traffic.missingTableError = "" })
+	return nil
+}
+
+// playList takes the place of the clients.
+func (o *offer) playList(ctx context.Context) error {
+	o.hasRequests = true
+	err := o.sendList(ctx, func() { o.awaitRestart(ctx) })
+	if len(o.found.sent.leftOut) > 0 && o.recorder.in.mayLackSTARTTLS(o.seen) {
+		o.recorder.last.lacksSTARTTLS = true
+		return errStopped
+	}
+	if err != nil {
+		return err
+	}
+	return o.watchLateWork(ctx)
+}
+
+// open invites the clients, unless the service is already seen to lack something.
+func (o *offer) open(ctx context.Context) error {
+	r := o.recorder
 	if err := r.listen(cmp.Or(o.Target.App.Port, r.in.appPort(), hints.LocalPort(r.Command), hints.UsualPort(o.Target.App.Start), usualPort)); err != nil {
 		return err
 	}
@@ -122,6 +147,10 @@ func (o *offer) finish(ctx context.Context) error {
 	if r.last.unusable = o.explainUnusable(); r.last.unusable != nil || r.shouldRepeatCommand() {
 		return o.live.Err()
 	}
+	return o.watchLateWork(ctx)
+}
+
+func (o *offer) watchLateWork(ctx context.Context) error {
 	if err := o.awaitLateWork(ctx); err != nil {
 		return err
 	}
@@ -243,7 +272,7 @@ func (o *offer) rowsSince(ctx context.Context, begin time.Duration) string {
 
 // showEvents prints each event once, however often a relay tries to publish it.
 func (o *offer) showEvents() {
-	if o.openWrites.Load() > 0 {
+	if o.openWrites.Load() > 0 || o.list != nil { // nobody follows a list as it is sent
 		return
 	}
 	for _, line := range o.seen.takeEventLines() {

@@ -90,13 +90,14 @@ func (w *watcher) try(ctx context.Context, r *manifest.Request, n int) (seen inf
 		if a.Outcome != properties.OK {
 			return seen, cmp.Or[error](ctx.Err(), w.live.Err(), a.TargetError)
 		}
-		orders, before, begin := append(seen.Orders, order), seen.CountInserts(), time.Now()
+		orders, before, changeCount, begin := append(seen.Orders, order), seen.CountInserts(), len(seen.Changes), time.Now()
 		if err := w.await(ctx, cmp.Or(w.commitDelay, commitPatience), func() (_ bool, err error) {
 			seen, err = w.read(ctx, orders)
 			return seen.CountInserts() > before, err
 		}); err != nil {
 			return seen, err
 		}
+		w.found.hasCommitted = w.found.hasCommitted || len(seen.Changes) > changeCount
 		if seen.CountInserts() == before {
 			return seen, w.errNoNewRow()
 		}
@@ -108,7 +109,7 @@ func (w *watcher) try(ctx context.Context, r *manifest.Request, n int) (seen inf
 // placeOrders works out the request, and places the orders that are watched.
 func (w *watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
 	if len(w.Requests) > 0 {
-		if err := w.findCreator(ctx); err != nil {
+		if err := w.sendFirstOrder(ctx); err != nil {
 			return nil, err
 		}
 	}

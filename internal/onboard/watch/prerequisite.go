@@ -143,7 +143,6 @@ const (
 	changedNothing
 	workedOnce
 	lostName
-	hasNoQuery
 	addedOrder
 	withdrewEvent
 	worked
@@ -193,16 +192,14 @@ func (x *explorer) judgeAttempt(ctx context.Context, o *operation, orders []*tra
 	}
 	setOperation(orders, o.name)
 	added := study.AddedOrders(&orders[0].Timeline)
-	_, hasChangedTable := study.ChangedTable(o.name)
+	o.table = study.ChangedTable(o.name)
 	switch newName := study.OverwrittenName(&orders[0].Timeline); {
 	case orders[0].ID != "" && slices.ContainsFunc(added, func(name string) bool { return name != orders[0].ID }):
 		result = attemptResult{kind: addedOrder, why: "it needs one order and creates another, which a manifest cannot express"}
 	case newName != "" && isInRequest(newName, *o.last()):
 		result = attemptResult{lostName, "it overwrites the order's token; put {{.Order}} into the field that it changes", newName}
-	case !study.HasChangedRows(o.name):
-		result = attemptResult{kind: changedNothing, why: "it changed no row that belongs to the order, except perhaps in the outbox"}
-	case !hasChangedTable && len(study.Queries(o.inferred(), nil)) == 0:
-		result = attemptResult{kind: hasNoQuery, why: "it changed rows of the order, but no value there showed its commit; write it by hand, with its committed query"}
+	case o.table == "":
+		result = attemptResult{kind: changedNothing, why: "no single commit before its answer changed a row of the order, except perhaps in the outbox"}
 	default:
 		o.orders, o.sample, o.addsRowToOrders = orders, orders[0].exchanges[len(orders[0].exchanges)-len(o.requests):], len(added) > 0
 		return attemptResult{kind: worked}, nil

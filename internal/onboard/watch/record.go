@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/capture"
@@ -38,7 +39,7 @@ type RecordOptions struct {
 // RecordError is a reason for which nothing could be recorded, and which the user can remove.
 type RecordError struct{ error }
 
-// Recorder takes the requests of a service from its owner. One recording lasts through several starts of the service.
+// Recorder takes the requests of a service from its owner, or sends those of a list. One recording lasts through several starts of the service.
 type Recorder struct {
 	RecordOptions
 	in      *Init
@@ -73,6 +74,12 @@ type offerEnd struct {
 // NewRecorder takes the service's port at once, if the folder names it. Call it after [Init.Propose], and close the result.
 func (in *Init) NewRecorder(o RecordOptions) (*Recorder, error) {
 	r := &Recorder{RecordOptions: o, in: in}
+	if in.destination().IsAbsent {
+		return nil, RecordError{errors.New("a route owes messages, and --broker-kind none has none; " + fixWithoutBroker)}
+	}
+	if in.dropKeysOfOrder(); in.HasList() {
+		return r, nil
+	}
 	return r, r.listen(in.appPort())
 }
 
@@ -104,8 +111,20 @@ func (r *Recorder) Close() {
 	r.command, r.proxy = nil, nil
 }
 
-// HasRequests reports whether the draft has got the recording.
-func (r *Recorder) HasRequests() bool { return !r.in.lacksRequests() }
+// Sent returns those requests of the list that have worked in the last start.
+func (r *Recorder) Sent() []manifest.Request { return r.found.sent.requests() }
+
+// FailureWithoutRoute says what to do if no route of the requests can be judged.
+func (r *Recorder) FailureWithoutRoute() *diagnosis.Failure {
+	if r.last.seen.sentInAll() > 0 {
+		return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has an output that can be judged",
+			Fix: "remove the reasons above, or give a request that places an order with --request"}
+	}
+	return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has led to a message, a call or a mail",
+		Fix: "if another process publishes the events, give its command with --relay; " + fixWithoutBroker}
+}
+
+const fixWithoutBroker = "for a job queue that sends no message, give the request that adds a job as the first --request"
 
 // Exchanges returns the requests of [Recorder.Record], with the answers of its last start.
 func (r *Recorder) Exchanges() []har.Exchange { return r.exchanges }
@@ -121,7 +140,9 @@ func (r *Recorder) LastStart() *Findings { return r.found }
 func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings, err error) {
 	in := r.in
 	r.guard, r.untriedRelays, in.untriedRelays = s.Guard, in.untriedRelays, nil // no other process takes the place of one that fails
-	in.presumeSchema()
+	if !in.hasStarted {
+		in.presumeSchema()
+	}
 	in.takePortOfCommand()
 	in.addAllProcesses()
 	r.found, err = r.record(ctx, r.starterOn(s))
@@ -133,6 +154,9 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings,
 		return nil, err
 	}
 	found := r.found
+	if found.Setup != nil {
+		in.Draft.Manifest.Setup = found.Setup
+	}
 	if in.takeServers(found); found.Failure != nil {
 		if in.adviseOnEmptyAnswer(found); found.LogsDir != "" && r.maskLogs(found.LogsDir) != nil {
 			found.LogsDir = "" // so they are not kept
@@ -142,6 +166,8 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings,
 	if found.WasStopped {
 		return nil, RecordError{errors.New("the service still lacks a server or a topic after many starts; name them with --broker-kind, --topic or --service")}
 	}
+	found.Operations.LeftOut = slices.Concat(found.sent.leftOut, in.Plan.LeftOut)
+	in.noteLeftOut(requestsKey, found.Operations.LeftOut)
 	in.takeConsumers(found)
 	in.dropUndialedReceivers(found.Attempts)
 	in.assignRoles(r.last.seen)
@@ -149,20 +175,6 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings,
 	in.applyEnv()
 	in.listNotStarted()
 	return nil, r.last.unusable
-}
-
-// DeriveOrder looks for an order among the requests of [Recorder.Record], and then does what [Init.Watch] does.
-func (r *Recorder) DeriveOrder(ctx context.Context, s *session.Session) (*Findings, error) {
-	recording, err := har.FromExchanges(r.exchanges)
-	if err != nil {
-		return nil, RecordError{err}
-	}
-	in := r.in
-	in.withdrawOtherProcesses()
-	in.untriedRelays = slices.DeleteFunc(in.untriedRelays, func(p hints.Proposal) bool { return p.Text == in.proposedRelay.Text })
-	in.takeRecording(recording)
-	in.Tell(LabelRetry, "The recording has ended. The service gets a new database, and init sends the requests itself.")
-	return in.watchWith(ctx, starterOn(s))
 }
 
 func (r *Recorder) starterOn(s *session.Session) starter {

@@ -221,11 +221,3 @@ func (in *Init) moveFinishedProcess(key string, seen *activity) (why string) {
 	}
 	return ""
 }
-
-// withdrawOtherProcesses takes back the folder's consumers and side processes. The search for an order tries them one by one.
-func (in *Init) withdrawOtherProcesses() {
-	for key := range in.proposedConsumers {
-		in.removeConsumer(key)
-	}
-	in.sweepers = slices.DeleteFunc(in.sweepers, func(p hints.Proposal) bool { return p.IsDeployed })
-}

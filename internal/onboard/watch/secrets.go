@@ -12,8 +12,9 @@ import (
 // CollectSecrets adds the secrets of the draft, of the given requests and of the folder to [Init.Secrets].
 func (in *Init) CollectSecrets() {
 	t := manifest.Target{Manifest: in.Draft.Manifest, Dir: in.dir}
+	t.App.Place = slices.Concat(t.App.Place, in.list)
 	for _, g := range in.requests {
-		t.App.Place = slices.Concat(t.App.Place, g.Steps)
+		t.App.Place = append(t.App.Place, g.Request)
 	}
 	manifest.CollectSecrets(in.Secrets, t)
 }
@@ -55,7 +56,7 @@ func (in *Init) ownersSecretsAt(at secret.Place, text string, arguments []string
 	case "Headers": // a document may give the header of its API key any name
 		return append(spans, in.Secrets.Find(text)...)
 	case "HTTP", "Body":
-		if isOrder := at.Section == "App" || at.Section == "Operations"; isOrder && len(in.Plan.Requests) > 0 {
+		if at.Section == "Requests" && len(in.Plan.Requests) > 0 {
 			return nil
 		}
 	}

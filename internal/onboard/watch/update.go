@@ -61,8 +61,7 @@ func (f *Findings) missingKeysOf(m manifest.Manifest) (list []Update) {
 		}
 	}
 	for _, o := range f.Operations.List {
-		key, query := o.Query()
-		list = append(list, Update{draft.Key(manifest.OperationKey(o.Name) + "." + key), "", query})
+		list = append(list, Update{draft.Key(manifest.OperationKey(o.Name) + ".changes"), "", o.Changes})
 	}
 	return list
 }

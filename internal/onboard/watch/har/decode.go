@@ -43,20 +43,13 @@ type entry struct {
 	// number counts the entries from 1. Many tools write the whole file on one line.
 	line, number int
 	address      *url.URL
-	// hasRows is [Exchange.HasRows], which no file has.
-	hasRows bool
 }
 
 type pair struct{ Name, Value string }
 
 var methodPattern = lazyregexp.New(`^[A-Z-]+$`)
 
-func (e entry) isFromFile() bool { return e.line > 0 }
-
 func (e entry) position() string {
-	if !e.isFromFile() {
-		return fmt.Sprintf("entry %d", e.number)
-	}
 	return fmt.Sprintf("line %d, entry %d", e.line, e.number)
 }
 

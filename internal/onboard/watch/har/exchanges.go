@@ -6,7 +6,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
@@ -41,31 +40,6 @@ func (x Exchange) MayWrite() bool { return x.HasRows || x.IsWrite() }
 
 // IsWrite reports whether the request may change something.
 func (x Exchange) IsWrite() bool { return request.IsWrite(x.Method, string(x.Body)) }
-
-// FromExchanges is [Read] for a recording that init has made. A token in it has worked on a trial's database, so no setup
-// replaces it.
-func FromExchanges(exchanges []Exchange) (Recording, error) {
-	var entries []entry
-	writeCount := 0
-	for i, x := range exchanges {
-		if x.IsWrite() {
-			writeCount++
-		}
-		if writeCount > MaxWrites { // the first ones are enough to find an order
-			break
-		}
-		address, err := url.ParseRequestURI(x.URI)
-		if err != nil {
-			continue
-		}
-		address.Scheme, address.Host = "http", x.Host
-		e := entry{number: i + 1, address: address, hasRows: x.HasRows}
-		e.Request.Method, e.Request.Headers, e.Request.PostData.Text = x.Method, pairsOf(x.Header), string(x.plainBody())
-		e.Response.Status, e.Response.Headers, e.Response.Content.Text = x.Status, pairsOf(x.Answer.Header), string(x.Answer.Body)
-		entries = append(entries, e)
-	}
-	return (&flows{}).arrange(entries)
-}
 
 func pairsOf(header map[string][]string) (pairs []pair) {
 	for _, name := range slices.Sorted(maps.Keys(header)) {

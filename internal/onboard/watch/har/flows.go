@@ -1,7 +1,6 @@
 package har
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -20,10 +19,8 @@ type flows struct {
 	hasLogin bool
 	calls    []*call
 	// sourcesByValue has the fields of all answers. firstSenderByValue has the index of the first write that sent a value.
-	sourcesByValue     map[string][]source
-	firstSenderByValue map[string]int
-	// originalByName maps what a repeated write called its order to what the original called it.
-	originalByName      map[string]string
+	sourcesByValue      map[string][]source
+	firstSenderByValue  map[string]int
 	savedNames          []string
 	credentialSuppliers []*call
 	notes               []string
@@ -47,8 +44,7 @@ func (f *flows) note(format string, args ...any) {
 
 // connect keeps the writes and the reads that they need, and puts templates into them.
 func (f *flows) connect(calls []*call) {
-	f.calls, f.sourcesByValue, f.firstSenderByValue, f.originalByName = calls, map[string][]source{}, map[string]int{}, map[string]string{}
-	originalByKind := map[string]*call{}
+	f.calls, f.sourcesByValue, f.firstSenderByValue = calls, map[string][]source{}, map[string]int{}
 	for i, c := range calls {
 		f.addSources(i, c)
 		if c.isRead() {
@@ -59,14 +55,9 @@ func (f *flows) connect(calls []*call) {
 				f.firstSenderByValue[v.Text] = i
 			}
 		}
-		if kind := request.Kind(c.request); originalByKind[kind] == nil || c.isLikeLogin() {
-			originalByKind[kind] = c
-		} else {
-			f.takeAsRepeat(c, originalByKind[kind])
-		}
 	}
 	for i, c := range calls {
-		if !c.isRead() && c.original == nil {
+		if !c.isRead() {
 			f.keep(i)
 		}
 	}
@@ -117,19 +108,6 @@ func cookieRule(name string) string {
 	return "header:Set-Cookie ~ ^" + regexp.QuoteMeta(name) + "=([^;]+)"
 }
 
-// takeAsRepeat lets the original stand for a write of the same kind. A test often places a second order only to cancel it.
-func (f *flows) takeAsRepeat(c, original *call) {
-	c.original = original
-	f.note("%s is left out, because it does the same as entry %d.", c.describe(), original.number)
-	for _, v := range request.Values(c.request) {
-		for _, was := range request.Values(original.request) {
-			if v.Name == was.Name && request.IsIDName(v.Name) && !v.IsInPath && !isNumber(v.Text) {
-				f.originalByName[v.Text] = was.Text
-			}
-		}
-	}
-}
-
 func isNumber(text string) bool { return strings.Trim(text, "0123456789") == "" }
 
 // keep makes the call a part of the result, together with the calls that it needs.
@@ -144,13 +122,8 @@ func (f *flows) keep(index int) {
 		template := f.templateFromCookie(v, index)
 		switch from, hasSource := f.sourceOf(v, index); {
 		case template != "":
-		case hasSource && request.IsVersionName(v.Name) && !f.calls[from.index].isRead():
-			// Which answer has the latest version depends on the operations that come before, so init looks for it by name.
-			template = savedTemplate(variableName(from.Name), v)
 		case hasSource:
 			template = savedTemplate(f.save(from, c, isCredential(v)), v)
-		case f.originalByName[v.Text] != "" && !v.IsEscaped:
-			template = manifest.Escape(f.originalByName[v.Text])
 		default:
 			template = f.replaceCredential(c, v)
 		}
@@ -204,7 +177,7 @@ func (f *flows) sourceOf(v request.Value, index int) (_ source, ok bool) {
 }
 
 // isOnlyProposed reports whether a form was filled in with a value that its sender may choose. Such a value stays in the
-// request, where init can make it new for each order.
+// request, where a run can make it new for a batch.
 func (s source) isOnlyProposed(v request.Value) bool {
 	if !strings.HasPrefix(s.Rule, "body ~ ") || isCredential(v) {
 		return false
@@ -238,7 +211,7 @@ func variableName(field string) string {
 
 // save adds the rule for a value that the user needs to the call that supplies it, and returns the value's name.
 func (f *flows) save(from source, user *call, isCredential bool) string {
-	supplier := cmp.Or(f.calls[from.index].original, f.calls[from.index])
+	supplier := f.calls[from.index]
 	if !slices.Contains(user.needs, supplier) {
 		user.needs = append(user.needs, supplier)
 	}

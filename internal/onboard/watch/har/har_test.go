@@ -41,16 +41,8 @@ func record(lines ...string) string {
 
 func describe(r Recording) string {
 	var lines []string
-	add := func(role string, r manifest.Request) {
-		lines = append(lines, strings.Join(strings.Fields(strings.NewReplacer("map[]", "", "map[", "[", " []", "").Replace(fmt.Sprint(role, " ", r.HTTP, " ", r.Body, " ", r.Headers, " ", r.Accepted, " ", r.Save))), " "))
-	}
-	for _, step := range r.Setup {
-		add("setup", step.Request)
-	}
-	for i, steps := range r.Writes {
-		for _, step := range steps {
-			add(map[bool]string{true: "creator", false: "write"}[i == r.Creator], step)
-		}
+	for _, r := range r.Requests {
+		lines = append(lines, strings.Join(strings.Fields(strings.NewReplacer("map[]", "", "map[", "[", " []", "").Replace(fmt.Sprint(r.HTTP, " ", r.Body, " ", r.Headers, " ", r.Accepted, " ", r.Save))), " "))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -77,73 +69,75 @@ func TestValuesFlowFromAnswersIntoLaterRequests(t *testing.T) {
 		hasLogin         bool
 	}{
 		"a browser, where every first id is 1": {file: browserSession, note: "POST /orders/1/ship (line 10, entry 9) is left out, because it failed with the status 409", want: `
-setup POST /register {"name":"ann","password":"pw"}
-setup POST /login {"name":"ann","password":"pw"} [sid:header:Set-Cookie ~ ^sid=([^;]+) token:body:$.token]
-setup GET /products [Cookie:sid={{.Saved.sid}}] [product_id:body:$[0].id]
-creator POST /orders {"productId":{{.Saved.product_id}},"quantity":1} [Authorization:Bearer {{.Saved.token}} Cookie:sid={{.Saved.sid}}] [order_id:body:$.id]
-write POST /orders/{{.Saved.order_id}}/items {"quantity":1,"version":{{.Saved.version}}} [Cookie:sid={{.Saved.sid}}] [item_id:header:Location ~ ([^/]+)$]
-write DELETE /orders/{{.Saved.order_id}}/items/{{.Saved.item_id}}
-write POST /orders/{{.Saved.order_id}}/cancel`},
+POST /register {"name":"ann","password":"pw"}
+POST /login {"name":"ann","password":"pw"} [sid:header:Set-Cookie ~ ^sid=([^;]+) token:body:$.token]
+GET /products [Cookie:sid={{.Saved.sid}}] [product_id:body:$[0].id]
+POST /orders {"productId":{{.Saved.product_id}},"quantity":1} [Authorization:Bearer {{.Saved.token}} Cookie:sid={{.Saved.sid}}] [order_id:body:$.id version:body:$.version]
+POST /orders/{{.Saved.order_id}}/items {"quantity":1,"version":{{.Saved.version}}} [Cookie:sid={{.Saved.sid}}] [item_id:header:Location ~ ([^/]+)$]
+DELETE /orders/{{.Saved.order_id}}/items/{{.Saved.item_id}}
+POST /orders {"productId":{{.Saved.product_id}},"quantity":2} [order_id2:body:$.id]
+POST /orders/{{.Saved.order_id2}}/cancel`},
 		"names that the client chose": {want: `
-creator POST /orders {"ref":"order-1001"}
-write POST /orders/order-1001/pay
-write POST /orders/order-1001/cancel`, file: record(
+POST /orders {"ref":"order-1001"}
+POST /orders/order-1001/pay
+POST /orders {"ref":"order-1002"}
+POST /orders/order-1002/cancel`, file: record(
 			`POST /orders||{"ref":"order-1001"}|201||{"ref":"order-1001"}`, `POST /orders/order-1001/pay|||200`,
 			`POST /orders||{"ref":"order-1002"}|201||{"ref":"order-1002"}`, `POST /orders/order-1002/cancel|||200`)},
 		"GraphQL, a customer first, and a read in between": {want: `
-write POST /graphql {"query":"mutation { addCustomer { id } }"} [graphql_id:body:$.data.addCustomer.id]
-creator POST /graphql {"query":"mutation { addOrder(customer: \"{{.Saved.graphql_id}}\") { id } }"} [graphql_id2:body:$.data.addOrder.id]
-write POST /graphql {"query":"mutation { pay(id: \"{{.Saved.graphql_id2}}\") }"}
-write POST /graphql {"query":"{ order(id: \"{{.Saved.graphql_id2}}\") { lineId } }"} [lineId:body:$.data.order.lineId]
-write POST /graphql {"query":"mutation { refund(order: \"{{.Saved.graphql_id2}}\", line: \"{{.Saved.lineId}}\") }"}`, file: record(
+POST /graphql {"query":"mutation { addCustomer { id } }"} [graphql_id:body:$.data.addCustomer.id]
+POST /graphql {"query":"mutation { addOrder(customer: \"{{.Saved.graphql_id}}\") { id } }"} [graphql_id2:body:$.data.addOrder.id]
+POST /graphql {"query":"mutation { pay(id: \"{{.Saved.graphql_id2}}\") }"}
+POST /graphql {"query":"{ order(id: \"{{.Saved.graphql_id2}}\") { lineId } }"} [lineId:body:$.data.order.lineId]
+POST /graphql {"query":"mutation { refund(order: \"{{.Saved.graphql_id2}}\", line: \"{{.Saved.lineId}}\") }"}`, file: record(
 			`POST /graphql||{"query":"mutation { addCustomer { id } }"}|200||{"data":{"addCustomer":{"id":"cus_00000001"}}}`,
 			`POST /graphql||{"query":"mutation { addOrder(customer: \"cus_00000001\") { id } }"}|200||{"data":{"addOrder":{"id":"ord_00000001"}}}`,
 			`POST /graphql||{"query":"mutation { pay(id: \"ord_00000001\") }"}|200`,
 			`POST /graphql||{"query":"{ order(id: \"ord_00000001\") { lineId } }"}|200||{"data":{"order":{"lineId":"lin_00000001"}}}`,
 			`POST /graphql||{"query":"mutation { refund(order: \"ord_00000001\", line: \"lin_00000001\") }"}|200`)},
 		"a form with a token against forgery": {want: `
-setup GET /orders/new [csrf_token:body ~ name="csrf_token"[^<>]*? (?:value|content)="([^"]+)"]
-creator POST /orders csrf_token={{urlquery .Saved.csrf_token}}&note=x [302]`, file: record(
+GET /orders/new [csrf_token:body ~ name="csrf_token"[^<>]*? (?:value|content)="([^"]+)"]
+POST /orders csrf_token={{urlquery .Saved.csrf_token}}&note=x [302]`, file: record(
 			`GET /orders/new|||200||<form><input name="csrf_token" type="hidden" value="s3cret/1=="></form>`, `POST /orders||csrf_token=s3cret%2F1%3D%3D&note=x|302`)},
 		"the user's own login": {hasLogin: true, want: `
-creator POST /orders [Authorization:Bearer {{.Saved.TOKEN}} Cookie:{{.Saved.COOKIE}}]`,
+POST /orders [Authorization:Bearer {{.Saved.TOKEN}} Cookie:{{.Saved.COOKIE}}]`,
 			file: record(`POST /orders|Authorization: Bearer s3cret & Cookie: a=b; session=s3cret & X-CSRF-Token: s3cret||201`)},
-		"an origin": {want: `creator POST /orders [Host:localhost:3000 Origin:http://localhost:3000]`,
+		"an origin": {want: `POST /orders [Host:localhost:3000 Origin:http://localhost:3000]`,
 			file: record(`POST http://localhost:3000/orders|origin: http://localhost:3000||201`)},
-		"an origin with TLS": {want: `creator POST /orders [Origin:http://127.0.0.1:{{.Port}}]`,
+		"an origin with TLS": {want: `POST /orders [Origin:http://127.0.0.1:{{.Port}}]`,
 			file: record(`POST https://localhost:3000/orders|origin: https://localhost:3000||201`)},
 		"a token from an encoded cookie that each answer renews": {want: `
-setup GET / [XSRF:header:Set-Cookie ~ ^XSRF=([^;]+)]
-creator POST /orders [Cookie:XSRF={{.Saved.XSRF}} X-Xsrf:{{urldecode .Saved.XSRF}}]
-write POST /pay [Cookie:XSRF={{.Saved.XSRF}} X-Xsrf:{{urldecode .Saved.XSRF}}]`, file: record(`GET /|||200|Set-Cookie: XSRF=s3cret%3D`,
+GET / [XSRF:header:Set-Cookie ~ ^XSRF=([^;]+)]
+POST /orders [Cookie:XSRF={{.Saved.XSRF}} X-Xsrf:{{urldecode .Saved.XSRF}}]
+POST /pay [Cookie:XSRF={{.Saved.XSRF}} X-Xsrf:{{urldecode .Saved.XSRF}}]`, file: record(`GET /|||200|Set-Cookie: XSRF=s3cret%3D`,
 			`POST /orders|Cookie: XSRF=s3cret%3D & X-XSRF: s3cret=||201|Set-Cookie: XSRF=s3cret2`, `POST /pay|Cookie: XSRF=s3cret2 & X-XSRF: s3cret2||200`)},
 		"a sanitized token": {note: "sanitized", want: `
-setup POST /login password=pw [token:body:$.token]
-creator POST /orders [Authorization:Bearer {{.Saved.token}}]`,
+POST /login password=pw [token:body:$.token]
+POST /orders [Authorization:Bearer {{.Saved.token}}]`,
 			file: record(`POST /login||password=pw|200||{"token":"s3cret"}`, `POST /orders|Authorization: [REDACTED]||201`)},
 		"a sanitized cookie": {note: "sanitized", want: `
-setup POST /login password=pw
-creator POST /orders [Cookie:{{.Saved.COOKIE}}]`, file: record(`POST /login||password=pw|200`, `POST /orders|||201`)},
+POST /login password=pw
+POST /orders [Cookie:{{.Saved.COOKIE}}]`, file: record(`POST /login||password=pw|200`, `POST /orders|||201`)},
 		"credentials from before the recording": {want: `
-creator POST /orders [Authorization:Bearer fixed]`, file: record(`POST /orders|Authorization: Bearer fixed||201`)},
+POST /orders [Authorization:Bearer fixed]`, file: record(`POST /orders|Authorization: Bearer fixed||201`)},
 		"a session from before the recording": {want: `
-creator POST /orders [Cookie:session=fixed]`, file: record(`POST /orders|Cookie: session=fixed; _ga=s3cret||201`)},
+POST /orders [Cookie:session=fixed]`, file: record(`POST /orders|Cookie: session=fixed; _ga=s3cret||201`)},
 		"credentials that no answer has issued": {note: "kept as it was sent", want: `
-creator POST /orders csrf=c [Authorization:Bearer t Cookie:session=s X-Api-Key:k X-Csrf:c]`,
+POST /orders csrf=c [Authorization:Bearer t Cookie:session=s X-Api-Key:k X-Csrf:c]`,
 			file: record(`POST /orders|X-Api-Key: k & Authorization: Bearer t & X-CSRF: c & Cookie: theme=dark; session=s|csrf=c|201`)},
-		"a session with a name of its own": {want: `creator POST /orders [Cookie:shop=0123456789abcdef0123]`,
+		"a session with a name of its own": {want: `POST /orders [Cookie:shop=0123456789abcdef0123]`,
 			file: record(`POST /orders|Cookie: theme=dark; shop=0123456789abcdef0123||201`)},
 		"an old session that a login replaces": {want: `
-setup POST /login password=pw [sid:header:Set-Cookie ~ ^sid=([^;]+)]
-creator POST /orders [Cookie:sid={{.Saved.sid}}]`,
+POST /login password=pw [sid:header:Set-Cookie ~ ^sid=([^;]+)]
+POST /orders [Cookie:sid={{.Saved.sid}}]`,
 			file: record(`POST /login|Cookie: sid=old|password=pw|200|Set-Cookie: sid=s3cret`, `POST /orders|Cookie: sid=s3cret||201`)},
 		"an old session that a page renews": {want: `
-setup GET / [Cookie:sid=old] [sid:header:Set-Cookie ~ ^sid=([^;]+)]
-creator POST /orders [Cookie:sid={{.Saved.sid}}]`,
+GET / [Cookie:sid=old] [sid:header:Set-Cookie ~ ^sid=([^;]+)]
+POST /orders [Cookie:sid={{.Saved.sid}}]`,
 			file: record(`GET /|Cookie: sid=old||200|Set-Cookie: sid=s3cret`, `POST /orders|Cookie: sid=s3cret||201`)},
 		"a form that is filled in": {want: `
-setup GET / [cart:body ~ name="cart"[^<>]*? (?:value|content)="([^"]+)"]
-creator POST /orders ref=first&idempotency_key=key-00001&cart={{.Saved.cart}}`, file: record(
+GET / [cart:body ~ name="cart"[^<>]*? (?:value|content)="([^"]+)"]
+POST /orders ref=first&idempotency_key=key-00001&cart={{.Saved.cart}}`, file: record(
 			`GET /|||200||<input name="ref" value="first"><input name="idempotency_key" value="key-00001"><input name="cart" value="cart-0001">`,
 			`POST /orders||ref=first&idempotency_key=key-00001&cart=cart-0001|201`)},
 	} {
@@ -210,19 +204,14 @@ func FuzzRead(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if r.Creator >= len(r.Writes) {
-			t.Fatalf("the creator is write %d of %d", r.Creator, len(r.Writes))
-		}
-		for _, steps := range r.Writes {
-			for _, step := range steps {
-				saved := map[string]string{}
-				for _, name := range manifest.SavedNamesIn(fmt.Sprint(step)) {
-					saved[name] = "x"
-				}
-				_, templateErr := manifest.NewCall(step, manifest.Addresses{Saved: saved})
-				if _, ruleErr := manifest.CompileSave(step); templateErr != nil || ruleErr != nil {
-					t.Fatalf("%+v: %v", step, errors.Join(templateErr, ruleErr))
-				}
+		for _, step := range r.Requests {
+			saved := map[string]string{}
+			for _, name := range manifest.SavedNamesIn(fmt.Sprint(step)) {
+				saved[name] = "x"
+			}
+			_, templateErr := manifest.NewCall(step, manifest.Addresses{Saved: saved})
+			if _, ruleErr := manifest.CompileSave(step); templateErr != nil || ruleErr != nil {
+				t.Fatalf("%+v: %v", step, errors.Join(templateErr, ruleErr))
 			}
 		}
 	})

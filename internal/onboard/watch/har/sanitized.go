@@ -62,6 +62,6 @@ func (f *flows) addCredential(c *call, login int) string {
 			return "token"
 		}
 	}
-	c.request.Headers["Cookie"], f.credentialSuppliers = "{{.Saved.COOKIE}}", append(f.credentialSuppliers, f.calls[login])
+	c.request.Headers["Cookie"] = "{{.Saved.COOKIE}}"
 	return "cookie"
 }

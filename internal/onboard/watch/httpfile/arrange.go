@@ -1,13 +1,13 @@
 package httpfile
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -16,7 +16,7 @@ var (
 	accountName = lazyregexp.New(`(?i)mail|user|login|name|phone`)
 )
 
-// arrange divides the calls into the setup and the writes. Which write creates the order, only the service can show.
+// arrange puts each write after the calls that it needs. Only a step of the setup can go to another port.
 func (r *reader) arrange(port int) har.Recording {
 	for _, c := range r.calls {
 		c.needs = slices.DeleteFunc(c.needs, func(needed *call) bool { return !slices.Contains(r.calls, needed) })
@@ -24,51 +24,33 @@ func (r *reader) arrange(port int) har.Recording {
 			r.addRegistration(c)
 		}
 	}
-	calls := withNeeds(r.chooseWrites(port), func(*call) bool { return true })
-	markSetup(calls, port)
+	calls := withNeeds(r.chooseWrites(port))
+	setup := withNeeds(lists.Keep(calls, func(c *call) bool { return c.goesBeside(port) }))
 	recording := har.Recording{Port: port}
 	for _, c := range calls {
-		if c.isSetup {
-			recording.Setup = append(recording.Setup, r.setupStep(c, port))
-		} else if c.isWrite() {
-			recording.Writes = append(recording.Writes, c.withLeadingReads())
+		if slices.Contains(setup, c) {
+			recording.Setup = append(recording.Setup, c.setupStep(port))
+		} else {
+			recording.Requests = append(recording.Requests, c.request)
 		}
 	}
 	recording.Notes = r.notes
 	return recording
 }
 
-// markSetup marks the calls that a trial makes only once: the logins, the calls to other processes, all that these need,
-// and the reads before the first other write.
-func markSetup(calls []*call, port int) {
-	once := slices.DeleteFunc(slices.Clone(calls), func(c *call) bool { return !c.isLogin && !c.goesBeside(port) })
-	for _, c := range withNeeds(once, func(*call) bool { return true }) {
-		c.isSetup = true
-	}
-	for _, c := range calls {
-		if c.isWrite() && !c.isSetup {
-			return
-		}
-		c.isSetup = true
-	}
-}
-
 func (c *call) goesBeside(port int) bool { return c.port() != 0 && c.port() != port }
 
-// chooseWrites returns the first write of each kind.
+// chooseWrites returns those that can be routes.
 func (r *reader) chooseWrites(port int) (writes []*call) {
-	lineByKind := map[string]int{}
 	for _, c := range r.calls {
-		switch kind := request.Kind(c.request); {
+		switch {
 		case !c.isWrite():
 		case endsLogin.MatchString(c.path()):
 			r.leaveOut(c, "it would end the login")
 		case c.goesBeside(port):
 			r.note("The request in line %d goes to another port than most writes, so it is left out unless another needs it. --setup can send it.", c.line)
-		case lineByKind[kind] != 0: // it still comes along if another call needs its answer
-			r.note("The request in line %d does the same as that in line %d, so it is left out unless another needs it.", c.line, lineByKind[kind])
 		default:
-			writes, lineByKind[kind] = append(writes, c), c.line
+			writes = append(writes, c)
 		}
 	}
 	return writes
@@ -88,8 +70,8 @@ func (r *reader) addRegistration(login *call) {
 	}
 }
 
-// withNeeds returns the calls, each after those that it needs and that are wanted. No call comes twice.
-func withNeeds(calls []*call, isWanted func(*call) bool) (sorted []*call) {
+// withNeeds returns the calls, each after those that it needs. No call comes twice.
+func withNeeds(calls []*call) (sorted []*call) {
 	isVisited := map[*call]bool{}
 	var visit func(c *call)
 	visit = func(c *call) {
@@ -98,9 +80,7 @@ func withNeeds(calls []*call, isWanted func(*call) bool) (sorted []*call) {
 		}
 		isVisited[c] = true
 		for _, needed := range c.needs {
-			if isWanted(needed) {
-				visit(needed)
-			}
+			visit(needed)
 		}
 		sorted = append(sorted, c)
 	}
@@ -110,24 +90,8 @@ func withNeeds(calls []*call, isWanted func(*call) bool) (sorted []*call) {
 	return sorted
 }
 
-func (c *call) withLeadingReads() (steps []manifest.Request) {
-	for _, step := range withNeeds([]*call{c}, func(needed *call) bool { return !needed.isWrite() && !needed.isSetup }) {
-		steps = append(steps, step.request)
-	}
-	return steps
-}
-
-// setupStep returns the call with fixed UUIDs, because no order exists during the setup.
-func (r *reader) setupStep(c *call, port int) manifest.SetupStep {
-	if request.SendsPassword(c.request) {
-		r.note("The login becomes setup. Use an account that exists only for tests.")
-	}
-	fix := strings.NewReplacer("{{.UUID}}", fmt.Sprintf("%s%012d", samplePrefix, c.line), uuidPrefixTemplate, samplePrefix).Replace
+func (c *call) setupStep(port int) manifest.SetupStep {
 	step := manifest.SetupStep{Request: c.request}
-	step.HTTP, step.Body = fix(step.HTTP), fix(step.Body)
-	for name, value := range step.Headers {
-		step.Headers[name] = fix(value)
-	}
 	if c.goesBeside(port) {
 		step.Port = c.port()
 	}

@@ -31,7 +31,6 @@ func (r *reader) build(c *call) error {
 	}
 	x := &expander{reader: r, call: c}
 	parts := targetParts.FindStringSubmatch(x.expand(c.target)) // the pattern matches any text
-	x.isOrderUUIDTaken = x.isOrderUUIDTaken || idInPath.MatchString(parts[3])
 	body := x.expand(x.bodyWithFiles())
 	headers := x.headers()
 	if x.err != nil {

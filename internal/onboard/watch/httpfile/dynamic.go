@@ -10,20 +10,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
-const (
-	// uuidPrefix marks the order's UUID without its last group.
-	uuidPrefix         = "uuidPrefix"
-	uuidPrefixTemplate = `{{printf "%.24s" .UUID}}`
-	samplePrefix       = "7c9e6679-7425-40de-944b-"
-)
+const samplePrefix = "7c9e6679-7425-40de-944b-"
 
 var (
 	number     = lazyregexp.New(`\d+`)
 	timeOffset = lazyregexp.New(` (-?\d{1,4}) ([yMwdhms])$`)
 )
 
-// dynamicValue returns the value of a variable such as $uuid. Most get a sample, because init finds out by itself which
-// fields must be new for each order.
+// dynamicValue returns a sample for a variable such as $uuid, because a route is always sent with the same bytes.
 func (x *expander) dynamicValue(use string) string {
 	name, _, _ := strings.Cut(strings.ToLower(strings.Fields(use)[0]), "(")
 	firstArgument, _ := strconv.Atoi(number.FindString(use)) // 0 if there is none
@@ -54,12 +48,8 @@ func (x *expander) newUUID() string {
 	if len(x.open) > 0 { // a variable has one value for all requests, also for those of the setup
 		return fmt.Sprintf("%s%012x", samplePrefix, crc32.ChecksumIEEE([]byte(x.open[len(x.open)-1])))
 	}
-	if !x.isOrderUUIDTaken {
-		x.isOrderUUIDTaken = true
-		return mark + ".UUID" + mark
-	}
 	x.uuidCount++
-	return fmt.Sprintf("%sf%011d", mark+uuidPrefix+mark, x.uuidCount)
+	return fmt.Sprintf("%sf%011d", samplePrefix, x.uuidCount)
 }
 
 func timeOf(use string) time.Time {

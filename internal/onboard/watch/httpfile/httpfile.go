@@ -21,7 +21,7 @@ import (
 
 const (
 	maxFileBytes = 1 << 20
-	// maxRequests limits a file, because init tries each write on several orders.
+	// maxRequests limits a file, because each write becomes a part of the manifest.
 	maxRequests = 200
 	// maxTextBytes limits a URL, a header and a body, because they become a part of the manifest.
 	maxTextBytes = yamlfile.MaxFileBytes / 16
@@ -54,8 +54,8 @@ type call struct {
 	// address has no host if the file leaves that open. It is nil if the request cannot be read.
 	address *url.URL
 	// needs lists the calls whose answers supply values.
-	needs            []*call
-	isLogin, isSetup bool
+	needs   []*call
+	isLogin bool
 }
 
 // Read reads the named file. All files that it refers to must be in the folder. The argument hasLogin says that the user's
@@ -67,7 +67,7 @@ func Read(folder fs.FS, name string, hasLogin bool) (har.Recording, error) {
 	}
 	r := &reader{folder: folder, dir: path.Dir(name), hasLogin: hasLogin}
 	if r.split(text); len(r.calls) > maxRequests {
-		return har.Recording{}, fmt.Errorf("the file has more than %d requests; keep one order and what happens to it", maxRequests)
+		return har.Recording{}, fmt.Errorf("the file has more than %d requests; keep those that lead to events", maxRequests)
 	}
 	r.readEnvironment()
 	for _, c := range r.calls {
@@ -82,7 +82,7 @@ func Read(folder fs.FS, name string, hasLogin bool) (har.Recording, error) {
 		r.replaceStaleIDs(c)
 	}
 	recording := r.arrange(port)
-	if len(recording.Writes) == 0 {
+	if len(recording.Requests) == 0 {
 		const text = "the file has no usable POST, PUT, PATCH or DELETE besides a login; add the request that places an order"
 		return har.Recording{}, errors.New(strings.Join(append([]string{text}, r.notes...), "\n"))
 	}

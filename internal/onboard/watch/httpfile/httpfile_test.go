@@ -3,7 +3,6 @@ package httpfile
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -30,7 +29,7 @@ func describe(r har.Recording) string {
 	for _, step := range r.Setup {
 		add(fmt.Sprint("setup:", step.Port), step.Request)
 	}
-	for _, step := range slices.Concat(r.Writes...) {
+	for _, step := range r.Requests {
 		add("", step)
 	}
 	return text
@@ -64,10 +63,10 @@ POST {{base}}/users
 {"id":"{{$uuid}}","user":"ann","password":"pw"}
 ###
 POST {{base}}/logout`, `81
-setup:0 POST /v1/users {"id":"7c9e6679-7425-40de-944b-000000000023","user":"ann","password":"pw"}
+setup:0 POST /v1/users {"id":"7c9e6679-7425-40de-944b-f00000000002","user":"ann","password":"pw"}
 setup:82 POST /login {"user":"ann","password":"pw"} [auth:header:X-Token]
 POST /v1/orders?a=b%20c {"n":2} [Authorization:Bearer {{.Saved.auth}}] [order:body:$.data["id"]]
-POST /v1/orders/{{.Saved.order}}/pay {"id":"{{printf "%.24s" .UUID}}f00000000001"}`},
+POST /v1/orders/{{.Saved.order}}/pay {"id":"7c9e6679-7425-40de-944b-f00000000001"}`},
 	"VS Code": {`@port = 82
 @host = localhost:{{port}}
 // @name list
@@ -82,8 +81,8 @@ content-type: application/x-www-form-urlencoded
 id={{$guid}}
 &sku={{ sku }}
 &n={{$randomInt 3 9}}`, `82
-setup:0 GET /products [Host:localhost:{{.Port}}] [list_sku:body:$[0].sku]
-POST /orders id={{.UUID}}&sku={{.Saved.list_sku}}&n=3 [Authorization:Basic bWU6cHc= Content-Type:application/x-www-form-urlencoded Host:localhost:{{.Port}}]`},
+GET /products [Host:localhost:{{.Port}}] [list_sku:body:$[0].sku]
+POST /orders id=7c9e6679-7425-40de-944b-f00000000001&sku={{.Saved.list_sku}}&n=3 [Authorization:Basic bWU6cHc= Content-Type:application/x-www-form-urlencoded Host:localhost:{{.Port}}]`},
 	"pasted ids and tokens": {`DELETE {{unknown}}/orders/17
 Authorization: Bearer eyJs3cret
 ###
@@ -98,15 +97,16 @@ POST /customers
 POST /login
 ###
 POST https://other.example/s3cret`, `0
-setup:0 POST /login
+POST /login
 POST /customers
 POST /orders {"customerId":{{.Saved.customer_id}},"productId":4,"quantity":17}
-DELETE /orders/{{.Saved.order_id}} [Authorization:Bearer {{.Saved.TOKEN}}]`},
+DELETE /orders/{{.Saved.order_id}} [Authorization:Bearer {{.Saved.TOKEN}}]
+POST /orders {"customerId":{{.Saved.customer_id}},"productId":4,"quantity":-1}`},
 	"an id that the client chose":  {"POST /orders\n\nref=r1\n###\nDELETE /orders/r1", "0\nPOST /orders ref=r1\nDELETE /orders/r1"},
-	"the editor's cookies":         {"POST /login\n###\nPOST /orders", "0\nsetup:0 POST /login\nPOST /orders [Cookie:{{.Saved.COOKIE}}]"},
+	"the editor's cookies":         {"POST /login\n###\nPOST /orders", "0\nPOST /login\nPOST /orders [Cookie:{{.Saved.COOKIE}}]"},
 	"a deployment and its secrets": {"POST https://shop.example:81/o?k={{key}}\nAuthorization: Bearer eyJs3cret", "0\nPOST /o?k={{.Saved.key}}"},
 	"GraphQL": {"GRAPHQL /g\n\nmutation { add(id: \"{{$uuid}}\") }\n\n{\"a\":1}", `0
-POST /g {"query":"mutation { add(id: \"{{.UUID}}\") }","variables":{"a":1}}`},
+POST /g {"query":"mutation { add(id: \"7c9e6679-7425-40de-944b-f00000000001\") }","variables":{"a":1}}`},
 }
 
 func TestFilesAsPeopleSaveThem(t *testing.T) {
@@ -146,7 +146,7 @@ func FuzzRead(f *testing.F) {
 	f.Add("POST /a/{{{x}}}?{{\nA: {{ }}{{$}}\n\n{{{{.Order}}\n###\nPUT /a/{id}")
 	f.Fuzz(func(t *testing.T, text string) {
 		r, _ := read(text)
-		steps := slices.Concat(r.Writes...)
+		steps := r.Requests
 		for _, step := range r.Setup {
 			steps = append(steps, step.Request)
 		}

@@ -10,7 +10,6 @@ import (
 )
 
 var (
-	idInPath = lazyregexp.New(`/(\d|[^v/?][^/?]*\d|\x00|[{:<])`)
 	// pastedID matches an id from an earlier database, or a place for one such as {id}.
 	pastedID     = lazyregexp.New(`^(\d[\w-]*|[\w-]{2,}\d[\w-]*|[^v]\d[\w-]*|\{[\w-]+\}|:\w+|<[\w-]+>|[A-Z_]*ID[A-Z_]*)$`)
 	idField      = lazyregexp.New(`(?i)^(.+?)_?ids?$`)

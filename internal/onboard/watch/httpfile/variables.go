@@ -36,8 +36,6 @@ func toTemplate(text string) string {
 			if pieces[i] = manifest.Escape(piece); i+1 < len(pieces) && strings.HasSuffix(pieces[i], "{") {
 				pieces[i] = strings.TrimSuffix(pieces[i], "{") + `{{"{"}}`
 			}
-		case piece == uuidPrefix:
-			pieces[i] = uuidPrefixTemplate
 		default:
 			pieces[i] = "{{" + piece + "}}"
 		}
@@ -50,10 +48,9 @@ type expander struct {
 	*reader
 	call *call
 	// open lists the variables whose values are being expanded.
-	open             []string
-	isOrderUUIDTaken bool
-	addedBytes       int
-	err              error
+	open       []string
+	addedBytes int
+	err        error
 }
 
 func (x *expander) expand(text string) string {

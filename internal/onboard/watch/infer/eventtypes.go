@@ -26,6 +26,8 @@ type OperationEvents struct {
 	Types []string
 	// Doubt says why the events are not known. If it is empty and Types is nil, the operation had no event.
 	Doubt string
+	// AreUnreadable means that the operation has messages, and a run would take them for lost.
+	AreUnreadable bool
 }
 
 // isTopicOfOperations reports whether only the operations after place have published to the topic. Such a message is
@@ -146,7 +148,7 @@ func (st *Study) Events(rules manifest.EventRules, operations []string) Events {
 		case !all(own, func(r eventsOfRun) bool { return areSameTypes(r.types(found.Type.Value), types) }):
 			found.ByOperation[name] = OperationEvents{Doubt: "Its orders did not all have the same events."}
 		case len(types) == 0 && own[0].unread > 0:
-			found.ByOperation[name] = OperationEvents{Doubt: "A message about the order followed, but the rules under event leave it out, or find no order or no id in it."}
+			found.ByOperation[name] = OperationEvents{AreUnreadable: true, Doubt: "A message about the order followed, but the rules under event leave it out, or find no order or no id in it."}
 		default:
 			found.ByOperation[name] = OperationEvents{Types: types}
 		}

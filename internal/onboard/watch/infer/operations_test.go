@@ -14,8 +14,8 @@ import (
 // scripted is an operation of a service. Its lines are changes as in [service], "answer" for the moment of its answer, or
 // a message as "publish topic body". In a change, ORDER stands for the first columns of the order's row.
 type scripted struct {
-	name, after, request string
-	lines                []string
+	name, after string
+	lines       []string
 }
 
 const placeRow = "INSERT orders ORDER status[text]:'new' version[integer]:1 updated_at[timestamp]:null"
@@ -43,7 +43,7 @@ func play(t *testing.T, operations ...scripted) (*Study, Seen) {
 				seen.Messages = append(seen.Messages, Message{Topic: parts[1], Body: []byte(parts[2])})
 			default:
 				if tableByName[parts[1]] == nil {
-					tableByName[parts[1]] = &Table{Name: parts[1], Key: []string{"id"}, Unique: []string{"id"}, IsPolled: parts[1] == "jobs"}
+					tableByName[parts[1]] = &Table{Name: parts[1], BareName: parts[1], Key: []string{"id"}, Unique: []string{"id"}, IsPolled: parts[1] == "jobs"}
 				}
 				transaction += map[bool]int{false: 1}[continues]
 				seen.Changes = append(seen.Changes, changeOf(parts[0], tableByName[parts[1]], parts[2], outboxrow.Origin{Transaction: transaction}))
@@ -73,71 +73,31 @@ func play(t *testing.T, operations ...scripted) (*Study, Seen) {
 	return study, seen
 }
 
-func TestTheQueryOfAnOperation(t *testing.T) {
-	update := func(name, columns string, more ...string) scripted {
-		return scripted{name: name, lines: append([]string{"UPDATE orders ORDER " + columns}, more...)}
-	}
-	cancel, erase := update("cancel", "status[text]:'cancelled' version[integer]:2 updated_at[timestamp]:'FRESH'"), scripted{name: "delete", lines: []string{"DELETE orders id[bigint]:ROW"}}
-	addItem := scripted{name: "add", lines: []string{"INSERT items id[bigint]:CHILD order_id[bigint]:ROW"}}
-	removeItem := scripted{name: "remove", after: "add", lines: []string{"DELETE items id[bigint]:CHILD"}}
+func TestTheTableOfAnOperation(t *testing.T) {
+	const event, payment = ",INSERT outbox id[bigint]:FRESH", "INSERT payments id[bigint]:CHILD order_id[bigint]:ROW"
+	const paying, paid = "UPDATE orders ORDER status[text]:'paying'", "UPDATE orders ORDER status[text]:'paid'"
 	for name, c := range map[string]struct {
-		operations []scripted // the query is for the first
-		ofPlace    []string
-		want       string
+		lines []string
+		want  string
 	}{
-		"a status, and no version": {want: "SELECT ref FROM orders WHERE status = 'paid'",
-			operations: []scripted{update("pay", "status[text]:'paid' version[integer]:2 updated_at[timestamp]:'FRESH'")}},
-		"what stays true": {want: "SELECT ref FROM orders WHERE paid_at IS NOT NULL",
-			operations: []scripted{update("pay", "status[text]:'paid' paid_at[timestamp]:'FRESH'"), cancel}},
-		"a child row of the same transaction": {want: "SELECT orders.ref FROM orders JOIN payments ON payments.order_id = orders.id",
-			operations: []scripted{update("pay", "status[text]:'paid'", ",INSERT payments id[bigint]:CHILD order_id[bigint]:ROW"), cancel}},
-		"no row of another transaction, and no history": {want: "SELECT ref FROM orders WHERE status = 'paid'",
-			operations: []scripted{update("pay", "status[text]:'paid'", ",INSERT history id[bigint]:FRESH ref[text]:'TOKEN'", "INSERT attempts id[bigint]:CHILD order_id[bigint]:ROW"), cancel}},
-		"never the outbox": {operations: []scripted{{name: "remind", lines: []string{"INSERT outbox id[bigint]:FRESH ref[text]:'TOKEN'", "INSERT jobs id[bigint]:FRESH order_id[bigint]:ROW"}}}},
-		"a kind of row": {want: "SELECT ref FROM ledger WHERE kind = 'charge'", operations: []scripted{
-			{name: "pay", lines: []string{"INSERT ledger id[bigint]:FRESH ref[text]:'TOKEN' day[date]:'2030-01-01' kind[text]:'charge'"}},
-			{name: "refund", lines: []string{"INSERT ledger id[bigint]:FRESH ref[text]:'TOKEN' day[date]:'2030-01-01' kind[text]:'refund'"}}}},
-		"a row that the order refers to": {want: "SELECT orders.ref FROM orders JOIN users ON users.id = orders.user_id WHERE users.locked IS TRUE",
-			ofPlace:    []string{"INSERT users id[bigint]:CHILD locked[boolean]:false", ",UPDATE orders ORDER user_id[bigint]:CHILD"},
-			operations: []scripted{{name: "lock", lines: []string{"UPDATE users id[bigint]:CHILD locked[boolean]:true"}}}},
-		"a row that another operation adds in another state": {want: "shared with note", operations: []scripted{
-			{name: "answer", after: "add", lines: []string{"INSERT notes id[bigint]:FRESH item_id[bigint]:CHILD"}}, addItem,
-			{name: "note", lines: []string{"INSERT notes id[bigint]:FRESH item_id[bigint]:null"}}}},
-		"a row that all orders share": {ofPlace: []string{"UPDATE orders ORDER shop_id[bigint]:900000"},
-			operations: []scripted{{name: "count", lines: []string{"INSERT shops id[bigint]:900000 status[text]:'busy'"}}}},
-		"a member of a document": {want: "SELECT ref FROM orders WHERE data::jsonb #>> '{payment,state}' = 'done'", ofPlace: []string{`UPDATE orders ORDER data[jsonb]:'{"payment": {"state": "open"}}'`},
-			operations: []scripted{update("pay", `data[jsonb]:'{"payment": {"state": "done"}}'`)}},
-		"a value of the request": {want: "SELECT ref FROM orders WHERE street = '1 Main St'", ofPlace: []string{"UPDATE orders ORDER street[text]:'none'"},
-			operations: []scripted{{name: "move", request: `{"street":"1 Main St"}`, lines: []string{"UPDATE orders ORDER street[text]:'1 Main St'"}}}},
-		"a version that only this operation raises": {want: "orders", operations: []scripted{update("touch", "version[integer]:2")}},
-		"a version that others raise too":           {want: "orders", operations: []scripted{update("touch", "version[integer]:2 updated_at[timestamp]:'FRESH'"), cancel}},
-		"an amount, and neither its value nor a later row": {want: "orders", ofPlace: []string{"UPDATE orders ORDER tip[integer]:0"},
-			operations: []scripted{{name: "tip", request: `{"add":5}`, lines: []string{"UPDATE orders ORDER tip[integer]:5", "INSERT thanks id[bigint]:FRESH ref[text]:'TOKEN'"}}}},
-		"a row beside an amount": {want: "SELECT ref FROM tips", ofPlace: []string{"UPDATE orders ORDER tip[integer]:0"},
-			operations: []scripted{update("tip", "tip[integer]:5", ",INSERT tips id[bigint]:FRESH ref[text]:'TOKEN'")}},
-		"a state that passes": {operations: []scripted{update("pay", "status[text]:'paying'", "answer", "UPDATE orders ORDER status[text]:'paid'")}},
-		"a state that comes by itself": {ofPlace: []string{"answer", "UPDATE orders ORDER status[text]:'checked'", "UPDATE orders ORDER status[text]:'checked'"},
-			operations: []scripted{{name: "check", after: "reset", lines: []string{"UPDATE orders ORDER status[text]:'checked'"}}, update("reset", "status[text]:'new'")}},
-		"a deletion":                        {want: "gone SELECT ref FROM orders", operations: []scripted{erase, cancel}},
-		"a removed child":                   {want: "gone SELECT orders.ref FROM orders JOIN items ON items.order_id = orders.id", operations: []scripted{removeItem, addItem}},
-		"a child that a deletion takes too": {want: "items", operations: []scripted{removeItem, addItem, erase}},
+		"a status":                             {[]string{paid}, "orders"},
+		"a deletion":                           {[]string{"DELETE orders id[bigint]:ROW"}, "orders"},
+		"a status before the event's commit":   {[]string{paid, payment, event}, "orders"},
+		"a version before the event's commit":  {[]string{"UPDATE orders ORDER version[integer]:2", payment, event}, "payments"},
+		"a child row, and no history":          {[]string{"INSERT history id[bigint]:FRESH ref[text]:'TOKEN'", payment}, "payments"},
+		"a row of no order":                    {[]string{"INSERT payments id[bigint]:FRESH"}, ""},
+		"a row with the event":                 {[]string{"INSERT payments id[bigint]:FRESH", event}, "payments"},
+		"only the outbox":                      {[]string{"INSERT jobs id[bigint]:FRESH order_id[bigint]:ROW"}, ""},
+		"a first time":                         {[]string{"UPDATE orders ORDER paid_at[timestamp]:'FRESH'"}, "orders"},
+		"a later time":                         {[]string{"UPDATE orders ORDER seen_at[timestamp]:'FRESH'"}, ""},
+		"a state that passes before the event": {[]string{paying, paid, event}, ""},
+		"a state that passes after the event":  {[]string{paying, event, paid}, "orders"},
+		"a commit after the answer":            {[]string{"answer", paid}, ""},
 	} {
-		t.Run(name, func(t *testing.T) {
-			study, _ := play(t, append([]scripted{{name: manifest.OperationPlace, lines: append([]string{placeRow}, c.ofPlace...)}}, c.operations...)...)
-			var others []string
-			for _, o := range c.operations[1:] {
-				others = append(others, o.name)
-			}
-			got := ""
-			if queries := study.Queries(Operation{c.operations[0].name, c.operations[0].request}, others); len(queries) > 0 {
-				if got = map[bool]string{true: "gone "}[queries[0].IsGone] + queries[0].Value; queries[0].SharedWith != "" {
-					got = "shared with " + queries[0].SharedWith
-				}
-			}
-			if got != c.want {
-				t.Errorf("got %q, want %q", got, c.want)
-			}
-		})
+		study, _ := play(t, scripted{name: manifest.OperationPlace, lines: []string{placeRow + " seen_at[timestamp]:'1'"}}, scripted{name: "pay", lines: c.lines})
+		if got := study.ChangedTable("pay"); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
 	}
 }
 

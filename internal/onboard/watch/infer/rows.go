@@ -97,7 +97,7 @@ func answerRules(o Order) (rules []string) {
 
 // findRows returns each column in which every order has a row of its own.
 func (s Seen) findRows(answerRule string, holds func(Order, outboxrow.Column) bool) (found []OrderRows) {
-	creations := s.creations()
+	creations := s.inserts(func(c Change) bool { return !slices.Contains(s.StepTables, c.Definition.Name) })
 	for _, first := range creations {
 		for _, column := range lists.Keep(first.Row, func(c outboxrow.Column) bool { return holds(s.Orders[0], c) }) {
 			candidate := OrderRows{Table: first.Definition, Column: column.Name, AnswerRule: answerRule}
@@ -188,14 +188,10 @@ func (s Seen) committed(o OrderRows, idColumn string) Key {
 	if o.AnswerRule != "" {
 		what = "the id from the answer"
 	}
-	key := Key{
+	return Key{
 		Value: fmt.Sprintf("SELECT %s FROM %s", strings.Join(columns, ", "), o.Table.Name),
 		Why:   fmt.Sprintf("Each order added a row to %s, with %s in the column %s.", o.Table.Name, what, o.Column),
 	}
-	if s.Transition.Table != "" {
-		return s.afterTransition(key, o.Table)
-	}
-	return key
 }
 
 // find returns the value that the rule selects in the message, or an empty string.

@@ -45,11 +45,9 @@ type Seen struct {
 	Repeat []Message
 	// StepTables names the tables that only the steps before an order's last request fill. Their rows exist before the order does.
 	StepTables []string
-	// Transition is zero if the last request of an order adds its row.
-	Transition Transition
 	// FirstOfOperations is the index of the first message after an operation other than place was tried, or 0 if none was.
 	FirstOfOperations int
-	// HasTriedOnFirstOrder means that other requests were sent for the very first order, in the search for the one that creates it.
+	// HasTriedOnFirstOrder means that other requests were sent for the very first order, because it showed no sign of an event.
 	HasTriedOnFirstOrder bool
 	// Overtaken are the orders for which the service has taken a request while their events were held back.
 	Overtaken []*Timeline
@@ -57,7 +55,7 @@ type Seen struct {
 	CallTimes []time.Duration
 	// Requests has the time from each request to its answer. It is set only if CallTimes is not.
 	Requests []footprint.Span
-	// MachineNames stay out of the effects and the queries.
+	// MachineNames stay out of the effects.
 	MachineNames footprint.MachineNames
 }
 

@@ -40,10 +40,9 @@ type Study struct {
 	timelines []*Timeline
 	orders    OrderRows
 	log       rowLog
-	// businessTables are the tables that a query may read.
+	// businessTables are the tables that may show the commit of an operation.
 	businessTables []*Table
 	outbox         *Table // nil if none was seen
-	rowsByLookup   map[lookup][]*storedRow
 }
 
 // run is a step together with its order, and with the numbers of changes and messages at its end.
@@ -66,8 +65,8 @@ func (s Seen) Study(byAnswer bool, timelines []*Timeline) (_ *Study, ok bool) {
 }
 
 func (s Seen) studyOf(rows OrderRows, timelines []*Timeline) *Study {
-	st := &Study{seen: s, timelines: timelines, orders: rows, log: newRowLog(s.Changes), rowsByLookup: map[lookup][]*storedRow{}}
-	// A query that reads the outbox would agree with the events whatever happened to the order.
+	st := &Study{seen: s, timelines: timelines, orders: rows, log: newRowLog(s.Changes)}
+	// The outbox would agree with the events whatever happened to the order.
 	if outbox := s.pathOf(rows).outbox; len(outbox) > 0 {
 		st.outbox = outbox[0].Definition
 	}
@@ -114,8 +113,12 @@ func (t *Timeline) isNamedBy(value string) bool {
 
 // ownRow returns the row that was added for the order, or nil.
 func (st *Study) ownRow(t *Timeline) *storedRow {
-	rows := st.rowsNaming(st.orders.Table, st.orders.Column, t)
-	return append(slices.Clip(rows), nil)[0]
+	for _, row := range st.log.rowsByTable[st.orders.Table] {
+		if slices.ContainsFunc(row.versions, func(v *rowVersion) bool { return t.isNamedBy(v.value(st.orders.Column)) }) {
+			return row
+		}
+	}
+	return nil
 }
 
 // HasRow reports whether the order has a row that the manifest's committed query finds.

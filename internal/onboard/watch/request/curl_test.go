@@ -67,24 +67,6 @@ func TestTheHeadersAreThoseThatCurlSends(t *testing.T) {
 	}
 }
 
-func TestAnotherStatusIsAnotherKindOfRequest(t *testing.T) {
-	for text, differs := range map[string]bool{
-		`POST /orders/1/status {"status":"X"}`:    true,
-		`POST /orders/1/transitions {"to":"X"}`:   true,
-		`POST /orders/1?newState=X`:               true,
-		`PUT /orders/1/status "X"`:                true,
-		`POST /change {"orderId":1,"action":"X"}`: true,
-		`POST /orders/1/notes {"text":"X"}`:       false,
-		`POST /v1/orders {"state":"X"}`:           false,
-	} {
-		a, _ := parse(strings.Replace(text, "X", "paid", 1))
-		b, _ := parse(strings.Replace(text, "X", "cancelled", 1))
-		if got := request.Kind(a.Request) != request.Kind(b.Request); got != differs {
-			t.Errorf("%s: the kinds differ: %v", text, got)
-		}
-	}
-}
-
 func TestARequestSurvivesItsCurlCommand(t *testing.T) {
 	r := manifest.Request{HTTP: "PUT /a/{{.Saved.a_id}}?b=1&c=2", Body: `{"note":"it's $5","n":{{.Saved.n}}}`, Headers: map[string]string{"Authorization": "Bearer {{.Saved.token}}"}}
 	p, err := request.Parse(request.AsCurl(r, 3000), request.Options{HasEarlierAnswers: true})

@@ -69,7 +69,7 @@ func (s *survey) logIn() {
 func (s *survey) promoteIfForbidden() bool {
 	a, isForbidden := &s.account, false
 	for key, c := range s.callByKey {
-		if s.mayBeOrder(c) {
+		if s.hasOwnEvent(c) {
 			return false
 		}
 		isLockedOut := key.route == a.login && !c.hasWorked()

@@ -88,7 +88,7 @@ func (s *survey) pass(routes []*openapi.Route) iter.Seq[*openapi.Route] {
 			if !time.Now().Before(s.deadline) {
 				return
 			}
-			hasSeenEnough := time.Since(begin) >= maxPassTime || i >= enoughRoutes && slices.ContainsFunc(s.accepted, s.mayBeOrder)
+			hasSeenEnough := time.Since(begin) >= maxPassTime || i >= enoughRoutes && slices.ContainsFunc(s.accepted, s.hasOwnEvent)
 			if hasSeenEnough && !s.mayBeOperation(r) {
 				continue
 			}
@@ -99,11 +99,12 @@ func (s *survey) pass(routes []*openapi.Route) iter.Seq[*openapi.Route] {
 	}
 }
 
-func (s *survey) mayBeOrder(c *call) bool { return c.HasEvent && !slices.Contains(s.account.calls, c) }
+// hasOwnEvent does not count the registration and the login.
+func (s *survey) hasOwnEvent(c *call) bool { return c.HasEvent && !slices.Contains(s.account.calls, c) }
 
 // mayBeOperation reports whether a route takes the id of something whose creation has had an event.
 func (s *survey) mayBeOperation(r *openapi.Route) bool {
 	return slices.ContainsFunc(s.accepted, func(c *call) bool {
-		return s.mayBeOrder(c) && strings.HasPrefix(r.Path, s.collections[c.route].path+"/{")
+		return s.hasOwnEvent(c) && strings.HasPrefix(r.Path, s.collections[c.route].path+"/{")
 	})
 }

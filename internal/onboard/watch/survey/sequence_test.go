@@ -21,7 +21,7 @@ func surveyPaths(t *testing.T, paths string, accepts func(manifest.Request) bool
 		if !accepts(r) {
 			return Reply{Refusal: "refused it"}
 		}
-		return Reply{Message: manifest.Message{Body: []byte(`{"id":5}`)}, AddedTo: []string{"rows"}, HasEvent: r.HTTP != "POST /products"}
+		return Reply{Message: manifest.Message{Body: []byte(`{"id":5}`)}, HasRows: true, HasEvent: r.HTTP != "POST /products"}
 	}})
 }
 
@@ -58,17 +58,17 @@ func TestAnExampleIsChangedOnlyIfItIsRefusedOrNamesTheOrder(t *testing.T) {
   /payments: {post: {requestBody: {content: {application/json: {example: {order_id: 1}}}}}}`
 	for refused, want := range map[string]string{"nothing": example, example: `{"lines":[{"product_id":{{.Saved.products_id}}}]}`} {
 		p := surveyPaths(t, paths, func(r manifest.Request) bool { return r.Body != refused })
-		if len(p.Requests) != 2 || p.Requests[0].Body != want || p.Requests[1].Body != `{"order_id":{{.Saved.orders_id}}}` {
+		if len(p.Requests) != 3 || p.Requests[1].Body != want || p.Requests[2].Body != `{"order_id":{{.Saved.orders_id}}}` {
 			t.Errorf("with %s refused, got %+v", refused, p.Requests)
 		}
 	}
 }
 
-func TestAnExampleKeepsTheCallThatHasMadeItsID(t *testing.T) {
-	for id, want := range map[string]string{"5": "POST /products; ", "6": ""} {
+func TestAnExampleTakesItsIDFromTheCallThatHasMadeIt(t *testing.T) {
+	for id, want := range map[string]string{"5": `{"product_id":{{.Saved.products_id}}}`, "6": `{"product_id":6}`} {
 		paths := "  /products: {post: {}}\n  /orders: {post: {requestBody: {content: {application/json: {example: {product_id: " + id + "}}}}}}"
-		if got := namesOfSteps(surveyPaths(t, paths, func(manifest.Request) bool { return true }).Setup); got != want {
-			t.Errorf("with the id %s, the setup is %q, want %q", id, got, want)
+		if got := surveyPaths(t, paths, func(manifest.Request) bool { return true }).Requests[1].Body; got != want {
+			t.Errorf("with the id %s, the body is %q, want %q", id, got, want)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package survey tries the writing routes of an OpenAPI document on a running service, and chooses the requests for a manifest.
+// Package survey tries the writing routes of an OpenAPI document on a running service, and lists the requests that work.
 package survey
 
 import (
@@ -22,11 +22,8 @@ type Reply struct {
 	Status int
 	// Refusal is empty if the service has accepted the request.
 	Refusal string
-	// AddedTo and Changed are tables other than the outbox. The second includes the first.
-	AddedTo, Changed []string
-	HasEvent         bool
-	// IsTransition means that the event came with a new state of an older row.
-	IsTransition bool
+	// HasRows means that the service has committed something.
+	HasRows, HasEvent bool
 }
 
 // Service is a running service whose database will be thrown away.
@@ -102,14 +99,14 @@ func (s *survey) tryAll(routes []*openapi.Route) {
 // retryCreations sends the refused ones again, because an order may need stock or a cart that its request does not name.
 // Once a route has had an event, only the likeliest are worth that.
 func (s *survey) retryCreations(routes []*openapi.Route) {
-	if slices.ContainsFunc(s.accepted, s.mayBeOrder) {
+	if slices.ContainsFunc(s.accepted, s.hasOwnEvent) {
 		routes = routes[:min(len(routes), batchSize)]
 	}
 	for r := range s.pass(routes) {
-		key, earlier := callKey{r, 0}, slices.Clone(s.accepted)
+		key := callKey{r, 0}
 		if first := s.callByKey[key]; first != nil && !first.hasWorked() && stageOf(r) == 0 {
 			if c := s.try(key); c.hasWorked() {
-				c.needs, s.callByKey[key] = append(c.needs, slices.DeleteFunc(earlier, func(e *call) bool { return len(e.Changed) == 0 })...), c
+				s.callByKey[key] = c
 			}
 		}
 	}
@@ -136,7 +133,6 @@ func (s *survey) try(key callKey) (refused *call) {
 			}
 			isSent[request.Text(c.request)] = true
 			if c.Reply = s.Send(request.WithSaved(c.request, s.values)); c.hasWorked() {
-				c.needs = append(c.needs, slices.DeleteFunc(slices.Clone(s.accepted), func(earlier *call) bool { return !s.mayHavePrepared(earlier, c) })...)
 				s.accepted = append(s.accepted, c)
 				return c
 			}
@@ -171,12 +167,12 @@ func (s *survey) stylesFor(key callKey) []openapi.Style {
 	return slices.Insert(styles, 0, openapi.Verbatim)
 }
 
-// needsOwnIDs reports whether a route's example refers to what may be the order, or has the very id that another call has made.
-// As it is, the service may accept it now, and it would still not work for the next order or after a new start.
+// needsOwnIDs reports whether a route's example refers to something that has had an event, or has the very id that another call has made.
+// As it is, the service may accept it now, and it would still not work after a new start.
 func (s *survey) needsOwnIDs(key callKey) bool {
 	verbatim := s.prepare(key, "", openapi.Verbatim)
 	for _, need := range s.prepare(key, "", openapi.AsDocumented).needs {
-		if s.mayBeOrder(need) && !slices.Contains(verbatim.needs, need) {
+		if s.hasOwnEvent(need) && !slices.Contains(verbatim.needs, need) {
 			return true
 		}
 		for name := range need.request.Save {
@@ -186,21 +182,6 @@ func (s *survey) needsOwnIDs(key callKey) bool {
 		}
 	}
 	return false
-}
-
-// mayHavePrepared reports whether a creation may have worked only because an earlier call had added rows that its request does
-// not name. Such rows are the stock of the same product, or a cart that it has emptied.
-func (s *survey) mayHavePrepared(earlier, c *call) bool {
-	if stageOf(c.route) > 0 || earlier.route == c.route {
-		return false
-	}
-	isUsed := func(table string) bool {
-		return slices.Contains(c.Changed, table) && !slices.Contains(c.AddedTo, table)
-	}
-	isShared := func(need *call) bool {
-		return slices.Contains(c.needs, need) && !slices.Contains(s.account.calls, need)
-	}
-	return slices.ContainsFunc(earlier.AddedTo, isUsed) || !earlier.HasEvent && slices.ContainsFunc(earlier.needs, isShared)
 }
 
 func (s *survey) prepare(key callKey, base string, style openapi.Style) *call {

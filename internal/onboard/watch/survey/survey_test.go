@@ -30,7 +30,7 @@ func askShop(t *testing.T, r manifest.Request) Reply {
 		t.Fatal(err)
 	}
 	answer := func(body string, hasEvent bool, tables ...string) Reply {
-		return Reply{Message: manifest.Message{Body: []byte(body)}, HasEvent: hasEvent, AddedTo: tables, Changed: tables}
+		return Reply{Message: manifest.Message{Body: []byte(body)}, HasEvent: hasEvent, HasRows: len(tables) > 0}
 	}
 	reply, isAccepted := map[string]Reply{
 		`POST /api/auth/register {"email":"` + userMail + `","password":"` + password + `"} `: answer(`{"id":1}`, true, "users"),
@@ -72,10 +72,9 @@ func namesOf(requests ...manifest.Request) (names string) {
 func TestIdsAndTheTokenFlowIntoLaterRequests(t *testing.T) {
 	p := surveyShop(t, shopDocument)
 	for got, want := range map[string]string{
-		namesOfSteps(p.Setup):         "POST /auth/register; POST /auth/token; GET /depots; POST /products; GET /depots; ",
-		namesOf(p.Requests...):        "POST /orders; POST /orders/{{.Saved.orders_id}}/pay; POST /orders/{{.Saved.orders_id}}/cancel; ",
-		strings.Join(p.LeftOut, " "):  "POST /auth/logout: it was not tried, because it could end the login. POST /imports: it had no event.",
-		strings.Join(p.Warnings, " "): "POST /imports changes orders as POST /orders does, and has no event.",
+		namesOf(p.Requests...): "POST /auth/register; POST /auth/token; POST /imports; GET /depots; POST /products; GET /depots; " +
+			"POST /orders; POST /orders/{{.Saved.orders_id}}/pay; POST /orders/{{.Saved.orders_id}}/cancel; ",
+		strings.Join(p.LeftOut, " "): "POST /auth/logout: it was not tried, because it could end the login.",
 	} {
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -97,7 +96,7 @@ func TestTheAccountIsPromotedOnlyIfAnOrderNeedsThat(t *testing.T) {
 	}
 	for guarded, want := range map[string]string{
 		"POST /api/products": "POST /auth/register; PROMOTE; ",
-		"POST /api/imports":  "POST /auth/register; POST /auth/token; ",
+		"POST /api/imports":  "",
 	} {
 		isAdmin := false
 		p := Run(Service{Document: document, Promote: func(...string) string { isAdmin = true; return "PROMOTE" }, Send: func(r manifest.Request) Reply {
@@ -106,47 +105,8 @@ func TestTheAccountIsPromotedOnlyIfAnOrderNeedsThat(t *testing.T) {
 			}
 			return askShop(t, r)
 		}})
-		if got := namesOfSteps(p.Setup); !strings.HasPrefix(got, want) || len(p.Requests) != 3 {
+		if got := namesOfSteps(p.Setup); got != want || !strings.Contains(namesOf(p.Requests...), "/pay") {
 			t.Errorf("with %s guarded, the setup is %q and the requests are %q", guarded, got, namesOf(p.Requests...))
-		}
-	}
-}
-
-func TestAnOrderWithoutAnEventIsAStepOfItsPayment(t *testing.T) {
-	document, err := openapi.Parse([]byte(shopDocument))
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := Run(Service{Document: document, Send: func(r manifest.Request) Reply {
-		reply := askShop(t, r)
-		if reply.HasEvent = strings.HasSuffix(r.HTTP, "/pay"); reply.HasEvent {
-			reply.IsTransition, reply.Changed = true, []string{"orders"}
-		}
-		return reply
-	}})
-	if got := namesOf(p.Steps...) + namesOf(p.Requests...); got != "POST /orders; POST /orders/{{.Saved.orders_id}}/pay; " || len(p.Steps) != 1 {
-		t.Errorf("got %q", got)
-	}
-}
-
-func TestRowsThatTheOrderUsesAreSetUpAlthoughNoIdNamesThem(t *testing.T) {
-	document, err := openapi.Parse([]byte(shopDocument))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, table := range []string{"stock", "notes"} {
-		p := Run(Service{Document: document, Send: func(r manifest.Request) Reply {
-			reply := askShop(t, r)
-			if r.HTTP == "POST /api/imports" {
-				reply.AddedTo = []string{table}
-			}
-			if r.HTTP == "POST /api/orders" {
-				reply.Changed = []string{"orders", "stock"}
-			}
-			return reply
-		}})
-		if got := namesOfSteps(p.Setup); strings.Contains(got, "/imports") != (table == "stock") {
-			t.Errorf("the import fills %s, and the setup is %q", table, got)
 		}
 	}
 }

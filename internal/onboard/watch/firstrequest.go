@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -18,9 +17,6 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// maxCreatorCandidates limits the requests that are tried as the one that creates the order, because each waits for an event.
-const maxCreatorCandidates = 5
-
 // severalRequests is the part of a [watcher] that only [Options.Requests] need.
 type severalRequests struct {
 	// place has the requests that create an order, and movedToSetup those before them that work only once.
@@ -31,8 +27,7 @@ type severalRequests struct {
 	freshFields []request.Field
 	// stepTables is [infer.Seen.StepTables].
 	stepTables []string
-	transition infer.Transition
-	// laterRequests come after place. The first sentBeforeOrders of them have been sent once in the search for it.
+	// laterRequests come after place. The first sentBeforeOrders of them have been sent once by [watcher.checkForEvent].
 	laterRequests    []GivenRequest
 	sentBeforeOrders int
 	// kept are the operations that go into the manifest, without place.
@@ -105,61 +100,63 @@ func (w *watcher) sendGiven(ctx context.Context, o *trackedOrder, requests []*ma
 	return w.send(ctx, o, requests)
 }
 
-// findCreator sends the user's requests as they were typed, until one has created an order. The earlier ones become
-// steps of app.place, and the later ones are left for [watcher.exploreOperations].
-func (w *watcher) findCreator(ctx context.Context) error {
-	type attempt struct {
-		index    int // in [Options.Requests]
-		requests []*manifest.Request
-		typed    manifest.Request // the last of them, without new values
-	}
-	var worked []attempt
+// sendFirstOrder sends the requests of app.place as they were typed. The later ones are left for [watcher.exploreOperations].
+func (w *watcher) sendFirstOrder(ctx context.Context) error {
+	order, place := w.newOrder(), cloneRequests(w.Target.App.Place)
+	last := len(place) - 1
 	var steps []infer.Step
-	var firstRefusal *target.TargetError
-	var seen infer.Seen
-	refusalByIndex, order, prepared, creator := map[int]*target.TargetError{}, w.newOrder(), 0, -1
-	for i, isSure := 0, false; i < len(w.Requests) && !isSure && len(worked)-prepared < maxCreatorCandidates; i++ {
-		requests := cloneRequests(w.Requests[i].Steps)
-		typed, refusal, err := w.sendGivenOrFresh(ctx, order, requests)
-		if err != nil {
-			return err
+	for i, r := range place {
+		typed, refusal, err := w.sendGivenOrFresh(ctx, order, place[i:i+1])
+		if err != nil || refusal != nil {
+			return cmp.Or[error](err, refusal)
 		}
-		if refusal != nil {
-			firstRefusal, refusalByIndex[i] = cmp.Or(firstRefusal, refusal), refusal
-			continue
+		if steps = append(steps, order.Steps[len(order.Steps)-1]); i == last { // [watcher.findRequest] chooses its new values
+			r.HTTP, r.Body, r.Run, r.Headers = typed.HTTP, typed.Body, typed.Run, typed.Headers
 		}
-		if worked, steps = append(worked, attempt{i, requests, typed}), append(steps, order.Steps[len(order.Steps)-1]); w.Requests[i].OnlyPrepares {
-			prepared++
-			continue
-		}
-		patience := map[bool]time.Duration{false: 3 * quietTime, true: commitPatience}[steps[len(steps)-1].IsAcceptedForLater]
-		if err := w.awaitOnClock(ctx, patience, func() (_ bool, err error) {
-			if seen, err = w.read(ctx, nil); err == nil {
-				creator, isSure = seen.Creator(steps[prepared:])
-			}
-			return isSure, err
-		}); err != nil {
+	}
+	seen, hasEvent, err := w.awaitSignOfEvent(ctx, order, 3*quietTime)
+	if err != nil {
+		return err
+	}
+	w.place, w.stepTables, w.laterRequests = place, seen.TablesFilledBefore(steps, last), w.Requests[len(place):]
+	if !hasEvent && w.Target.Handlers == nil {
+		if err := w.checkForEvent(ctx, order); err != nil {
 			return err
 		}
 	}
-	if creator < 0 {
-		return cmp.Or(firstRefusal, w.errNoNewRow())
+	return w.moveSingleStepsToSetup(ctx, order.exchanges[:last])
+}
+
+// awaitSignOfEvent looks at the order's last step.
+func (w *watcher) awaitSignOfEvent(ctx context.Context, o *trackedOrder, patience time.Duration) (seen infer.Seen, hasEvent bool, err error) {
+	last := len(o.Steps) - 1
+	if o.Steps[last].IsAcceptedForLater {
+		patience = commitPatience
 	}
-	creator += prepared
-	for _, i := range slices.Sorted(maps.Keys(refusalByIndex)) {
-		if i < worked[creator].index {
-			w.found.Operations.leaveOut(w.Requests[i].last(), describeRefusal(refusalByIndex[i]))
+	err = w.awaitOnClock(ctx, patience, func() (_ bool, err error) {
+		seen, err = w.read(ctx, nil)
+		hasEvent = err == nil && seen.HasEvent(o.Steps, last)
+		return hasEvent, err
+	})
+	return seen, hasEvent, err
+}
+
+// checkForEvent saves the long wait for the event of a login or a cart. If a later request shows its event at once, a slow relay
+// does not explain why the first one has shown none.
+func (w *watcher) checkForEvent(ctx context.Context, order *trackedOrder) error {
+	const maxSent = 4
+	for _, g := range w.laterRequests[:min(len(w.laterRequests), maxSent)] {
+		w.sentBeforeOrders++
+		refusal, err := w.sendGiven(ctx, order, []*manifest.Request{&g.Request})
+		hasEvent := false
+		if refusal == nil && err == nil {
+			_, hasEvent, err = w.awaitSignOfEvent(ctx, order, quietTime)
+		}
+		if hasEvent || err != nil {
+			return cmp.Or[error](err, &target.TargetError{Stage: target.StageOrder, What: w.place[len(w.place)-1].Name() + " has no event"})
 		}
 	}
-	for _, a := range worked[:creator+1] {
-		w.place = append(w.place, a.requests...)
-	}
-	// [watcher.findRequest] chooses the new values of the order's own request.
-	own, typed := w.place[len(w.place)-1], worked[creator].typed
-	own.HTTP, own.Body, own.Run, own.Headers = typed.HTTP, typed.Body, typed.Run, typed.Headers
-	w.stepTables, w.laterRequests = seen.TablesFilledBefore(steps, creator), w.Requests[worked[creator].index+1:]
-	w.transition, w.sentBeforeOrders = seen.TransitionIn(steps[creator]), worked[len(worked)-1].index-worked[creator].index
-	return w.moveSingleStepsToSetup(ctx, order.exchanges[:len(w.place)-1])
+	return nil
 }
 
 // moveSingleStepsToSetup sends the steps before the order's own request a second time. One that the service refuses now,
@@ -185,8 +182,8 @@ func (w *watcher) moveSingleStepsToSetup(ctx context.Context, firstTime []exchan
 func (w *watcher) preferRepeatedFields(typed manifest.Request, fields []request.Field) []request.Field {
 	isRepeated := func(f request.Field) bool {
 		return slices.ContainsFunc(w.laterRequests, func(g GivenRequest) bool {
-			usesAnswer := slices.ContainsFunc(request.SavedNames(g.last()), request.IsIDName)
-			return !usesAnswer && request.IsRepeatedAsName(typed, f, g.last())
+			usesAnswer := slices.ContainsFunc(request.SavedNames(g.Request), request.IsIDName)
+			return !usesAnswer && request.IsRepeatedAsName(typed, f, g.Request)
 		})
 	}
 	others := slices.DeleteFunc(slices.Clone(fields), isRepeated)

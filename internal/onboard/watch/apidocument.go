@@ -87,7 +87,7 @@ func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
 	if plan.IsRequestWrong {
 		return &target.TargetError{Stage: target.StageOrder, What: "the service " + plan.Refusal, Mend: fixForNoRequest}
 	}
-	return app.NewError(target.StageOrder, cmp.Or(plan.Refusal, "added no row for any route of "+f.APIDocumentPath), fixForNoRequest)
+	return app.NewError(target.StageOrder, cmp.Or(plan.Refusal, "changed no row for any route of "+f.APIDocumentPath), fixForNoRequest)
 }
 
 // promote is [survey.Service.Promote].
@@ -120,21 +120,15 @@ func (w *watcher) tryRoute(ctx context.Context, r manifest.Request) (reply surve
 	if refusal != nil || err != nil || strings.HasPrefix(r.HTTP, http.MethodGet) {
 		return reply, err
 	}
-	err = w.awaitOnClock(ctx, quietTime, func() (bool, error) {
-		seen, err := w.read(ctx, nil)
-		if err == nil {
-			_, reply.HasEvent = seen.Creator(order.Steps)
-			reply.AddedTo, reply.Changed = seen.TablesOf(order.Steps[0])
-			reply.IsTransition = seen.TransitionIn(order.Steps[0]).Table != ""
-		}
-		return reply.HasEvent, err
-	})
+	order.Steps[0].IsAcceptedForLater = false // a survey has no time to wait for that
+	seen, hasEvent, err := w.awaitSignOfEvent(ctx, order, quietTime)
+	reply.HasEvent, reply.HasRows = hasEvent, len(seen.Changes) > order.Steps[0].Start
 	return reply, err
 }
 
 // UncoveredRoutes returns the writing routes of the service's OpenAPI document that no request of the manifest takes.
 func (f *Findings) UncoveredRoutes(m manifest.Manifest) []string {
-	requests := slices.Clone(m.App.Place)
+	requests := slices.Concat(m.App.Place, f.Operations.Others)
 	for _, step := range m.Setup {
 		requests = append(requests, step.Request)
 	}
