@@ -170,6 +170,16 @@ func likeliestIn(commit []write, e event) write {
 	return commit[max(0, slices.IndexFunc(commit, func(w write) bool { return w.Adds() }))]
 }
 
+// NewStates returns the states into which the deciding updates put their rows.
+func (r *Route) NewStates() (states []string) {
+	for _, o := range r.Outputs {
+		for _, d := range lists.Keep(o.Due, func(d Decision) bool { return d.Kind == outboxrow.Update }) {
+			states = appendOnce(states, d.States)
+		}
+	}
+	return states
+}
+
 func (d *decider) decisionAt(w write) Decision {
 	decision := Decision{Change: changeOf(w.Change), States: statesOf(w.Change)}
 	for _, earlier := range d.writes[:w.position+1] {

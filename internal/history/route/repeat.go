@@ -32,17 +32,17 @@ var (
 	idempotencyKeyPattern = lazyregexp.New(`(?i)idempoten|request-id`)
 )
 
-// FreshRequest returns the request with a template in place of each text that a unique index allows only once.
+// FreshRequest returns the request with a template in place of each text that a unique index allows only once, and of a new reference.
 func (r *Route) FreshRequest(l Lesson) manifest.Request {
 	isOld := map[string]bool{}
 	for _, row := range l.EarlierRows {
-		for _, key := range keysOf(row) {
+		for _, key := range keysAndReferencesOf(row) {
 			isOld[key] = true
 		}
 	}
 	var pairs []string
 	for _, w := range lists.Keep(writesOf(l), func(w write) bool { return w.Adds() }) {
-		for _, key := range lists.Keep(keysOf(w.Change), func(key string) bool { return !isOld[key] && strings.Trim(key, "0123456789") != "" }) {
+		for _, key := range lists.Keep(keysAndReferencesOf(w.Change), func(key string) bool { return !isOld[key] && strings.Trim(key, "0123456789") != "" }) {
 			escaped := url.QueryEscape(key)
 			pairs = append(pairs, `"`+key+`"`, `"`+freshValue(key)+`"`, "="+escaped, "="+freshValue(escaped))
 		}

@@ -222,3 +222,23 @@ func TestARelayThatLeavesRowsWaitingDoesNotPreventARepeat(t *testing.T) {
 		wantEqual(t, "repeated, with the obstacle "+obstacle, repeated != nil, seesWaitingRows)
 	}
 }
+
+func TestAReferenceNamesItsRowWithoutAnIndex(t *testing.T) {
+	for column, want := range map[string]string{"reference": "update orders", "colour": "insert outbox"} {
+		const body = `{"about":"red"}`
+		l := Lesson{Calls: []Call{{Token: "o1", AnsweredAt: 3}}}
+		l.Sent, l.Commits = []Message{messageOf(4, body)}, []Commit{
+			commitOf(1, faults.App, rowOf(outboxrow.Update, "orders", "1001", column, "red")),
+			commitOf(2, faults.App, rowOf(outboxrow.Insert, "outbox", "2001", "payload", body)),
+		}
+		wantEqual(t, column, strings.Join(mustLearn(t, withBackground(l)).Entry().Decides, ", "), want)
+	}
+}
+
+func TestOnlyAnUpdateHasNewStates(t *testing.T) {
+	for kind, want := range map[string]string{outboxrow.Update: "status=paid", outboxrow.Insert: ""} {
+		l := shopLesson(1)
+		l.Commits[0].Changes[0] = rowOf(kind, "orders", "1001", "status", "paid")
+		wantEqual(t, kind, strings.Join(mustLearn(t, l).NewStates(), ", "), want)
+	}
+}

@@ -68,6 +68,19 @@ func keysOf(row outboxrow.Change) (keys []string) {
 	return keys
 }
 
+var referenceColumnPattern = lazyregexp.New(`(?i)^(ref|reference)$`)
+
+// keysAndReferencesOf adds the name that a client has given the row, for which many schemas have no unique index.
+func keysAndReferencesOf(row outboxrow.Change) []string {
+	names := keysOf(row)
+	for _, c := range row.Row {
+		if c.Value != "" && referenceColumnPattern.MatchName(c.Name) {
+			names = appendOnce(names, c.Value)
+		}
+	}
+	return names
+}
+
 // has reports whether a field is the value, or contains a value that is long enough to name something.
 func (e event) has(value string) bool {
 	return slices.ContainsFunc(e.fields, func(f fieldrule.Field) bool {
@@ -82,7 +95,7 @@ func (e event) countShared(row outboxrow.Change) int {
 
 // hasKeyOf reports whether the event has a key of the row, or a token that was generated for it.
 func (e event) hasKeyOf(row outboxrow.Change) bool {
-	return slices.ContainsFunc(append(keysOf(row), lists.Keep(valuesOf(row), hasGeneratedPart)...), func(key string) bool { return e.hasKey(row, key) })
+	return slices.ContainsFunc(append(keysAndReferencesOf(row), lists.Keep(valuesOf(row), hasGeneratedPart)...), func(key string) bool { return e.hasKey(row, key) })
 }
 
 func (e event) hasPrimaryKeyOf(row outboxrow.Change) bool {

@@ -30,6 +30,8 @@ type lesson struct {
 	// entry is what the request owes if the manifest says nothing.
 	entry  manifest.Route
 	judged *trial.Route
+	// newStates tells a payment from a cancellation at the same path, even if their events have one type.
+	newStates []string
 }
 
 func takeLesson(ctx context.Context, job sweep.RequestObserver, s *sample, b route.Background) (*lesson, error) {
@@ -52,7 +54,7 @@ func takeLesson(ctx context.Context, job sweep.RequestObserver, s *sample, b rou
 	}
 	r, err := route.Learn(l.Lesson, nil)
 	if err == nil {
-		l.entry = r.Entry()
+		l.entry, l.newStates = r.Entry(), r.NewStates()
 	}
 	return l, err
 }
@@ -118,7 +120,7 @@ func (l *lesson) owesAll(lines []string) bool {
 
 func (l *lesson) isLike(other *lesson) bool {
 	textOf := func(x *lesson) string {
-		return fmt.Sprint(x.whyFailed != "", slices.Sorted(slices.Values(slices.Concat(x.entry.Decides, x.entry.Owes))))
+		return fmt.Sprint(x.whyFailed != "", slices.Sorted(slices.Values(slices.Concat(x.entry.Decides, x.entry.Owes, x.newStates))))
 	}
 	return textOf(l) == textOf(other)
 }
