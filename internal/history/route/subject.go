@@ -54,7 +54,11 @@ func (e event) surelyNames(w write) bool {
 
 // isBookkeepingFor is true for an audit row or a rate limit, unless the event announces that very row.
 func (w write) isBookkeepingFor(e event) bool {
-	return bookkeepingNamePattern.MatchName(w.Table) && !(w.Adds() && e.hasPrimaryKeyOf(w.Change) && e.surelyNames(w))
+	if !bookkeepingNamePattern.MatchName(w.Table) {
+		return false
+	}
+	isAnnounced := w.Adds() && e.hasPrimaryKeyOf(w.Change) && e.surelyNames(w)
+	return !isAnnounced
 }
 
 // mayRecordSending reports whether the row may follow its message by design.
