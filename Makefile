@@ -193,6 +193,10 @@ bench-quick: build ## the time of --quick for each of TARGETS, as a ratio agains
 bench-dump: build ## the time of --quick with a dump of 100 MB, as a ratio against empty tables
 	tools/dumpratio/ratio.sh ./outboxtest
 
+.PHONY: bench-routes
+bench-routes: build ## the time and memory of --quick with 50 routes, and with 1,000 requests, as ratios against 5 routes
+	tools/routeratio/ratio.sh ./outboxtest
+
 .PHONY: bench-search
 bench-search: ## how many trials until each mutant is caught: sweep, random moments, random times
 	go test -run '^$$' -bench Search -benchtime 1x -timeout 12h ./test/e2e
