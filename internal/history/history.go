@@ -90,6 +90,8 @@ type Trial struct {
 	Aborts []string `json:"aborts,omitempty"`
 	// Route is set if the orders are requests of this route. The commit log then says which of them have committed.
 	Route string `json:"route,omitempty"`
+	// Unstored has the types of the route's events that the app has sent without a row or a mark, when there was no fault.
+	Unstored []string `json:"unstored,omitempty"`
 	// Poison are the tokens of the orders whose events the broker refuses for ever.
 	Poison []string `json:"poison,omitempty"`
 	// Sequences is the value at which the database's sequences continued when the trial began, or 0. In JSON it is a

@@ -62,12 +62,21 @@ type RequestObserver interface {
 
 // OnJobs calls do n times, on as many jobs as the machine has room for. The error is [trial.ErrGivenUp] once the budget has ended.
 func (r *Run) OnJobs(ctx context.Context, n int, do func(ctx context.Context, job RequestObserver, i int) error) error {
+	budget := NewBudget(r.Options.Budget, r.startedAt)
 	return parallel.Times(ctx, r.Pool, n, func(ctx context.Context, worker, i int) error {
 		job, canObserve := r.Pool.jobOfWorker(worker).(RequestObserver)
-		if !canObserve || NewBudget(r.Options.Budget, r.startedAt).isUsedUp() {
+		if !canObserve || budget.isUsedUp() {
 			return trial.ErrGivenUp
 		}
-		return do(ctx, job, i)
+		if r.Options.Budget > 0 { // a test command may take any time
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithDeadline(ctx, budget.deadline)
+			defer cancel()
+		}
+		if err := do(ctx, job, i); err == nil || !budget.isUsedUp() {
+			return err
+		}
+		return trial.ErrGivenUp
 	})
 }
 

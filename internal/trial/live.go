@@ -151,16 +151,20 @@ func (l *Live) send(ctx context.Context, op string, o scenario.Order) target.Ans
 	if err != nil {
 		return noAnswer("takes no order: " + err.Error())
 	}
-	select {
-	case a, isAnswered := <-call.Send(op, o):
-		if isAnswered {
-			return a
+	for answers := call.Send(op, o); ; {
+		select {
+		case a, isAnswered := <-answers:
+			if isAnswered {
+				return a
+			}
+			return noAnswer("ended before it answered")
+		case <-time.After(outlook.AnswerTime):
+			if !app.IsStillLoading() {
+				return noAnswer(fmt.Sprintf("did not answer within %v", outlook.AnswerTime))
+			}
+		case <-ctx.Done():
+			return noAnswer("was interrupted")
 		}
-		return noAnswer("ended before it answered")
-	case <-time.After(outlook.AnswerTime):
-		return noAnswer(fmt.Sprintf("did not answer within %v", outlook.AnswerTime))
-	case <-ctx.Done():
-		return noAnswer("was interrupted")
 	}
 }
 

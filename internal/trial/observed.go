@@ -9,8 +9,10 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
+	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -25,6 +27,10 @@ const maxObservedMessages = 50_000
 // Observed is a live trial that keeps the contents of its messages.
 type Observed struct {
 	*Live
+	// BusyTime is the part of all pauses in which the service was at work.
+	BusyTime time.Duration
+
+	deliveryHolds []*wire.MessageHold
 
 	mu              sync.Mutex
 	sent, delivered []route.Message
@@ -90,9 +96,25 @@ func (o *Observed) TrafficCount() int {
 
 // Pause skips at most one step if the service is idle, and otherwise lets it work for a moment.
 func (o *Observed) Pause(ctx context.Context, step time.Duration) error {
-	const moment = 10 * time.Millisecond
-	if hasSkipped, err := o.SkipIfIdle(ctx, step); hasSkipped || err != nil {
-		return cmp.Or(err, o.Err())
+	const moment = 20 * time.Millisecond
+	begin, isHolding := time.Now(), slices.ContainsFunc(o.deliveryHolds, (*wire.MessageHold).IsHeld)
+	if !isHolding {
+		if hasSkipped, err := o.SkipIfIdle(ctx, step); hasSkipped || err != nil {
+			return cmp.Or(err, o.Err())
+		}
 	}
-	return cmp.Or(wait.Sleep(ctx, moment), o.Err())
+	err := wait.Sleep(ctx, moment)
+	if isHolding || o.isAtWork() {
+		o.BusyTime += time.Since(begin)
+	}
+	return cmp.Or(err, o.Err())
+}
+
+// ReadRows returns what each of the rows holds now. The result is nil for one that is gone, or that cannot be read by its key.
+func (o *Observed) ReadRows(ctx context.Context, rows []route.OldRow) []outboxrow.Row {
+	read := make([]outboxrow.Row, len(rows))
+	for i, row := range rows {
+		read[i], _ = database.ReadRow(ctx, database.Of(o.DB, string(row.Program)), row.Change)
+	}
+	return read
 }

@@ -6,10 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/trial/skipper"
-
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
@@ -21,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
 	"github.com/outboxtest/outboxtest/internal/trial/notes"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/trial/skipper"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/trial/workload"
 	"github.com/outboxtest/outboxtest/internal/wire"
@@ -114,6 +113,9 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.health = nemesis.NewHealth(t.recorder, t.instances, t.notes.CollectErrorInDryRun)
 	g := t.instances
 	g.Board, g.Health, g.HasFaults, g.Log = t.proxyBoard, t.health, t.limits.HasFaults, l.Log
+	if manifest.HasOnlyRoutes(l.Target.Manifest) {
+		g.CountChanges = t.countChanges
+	}
 	g.OnLaunch = func(id faults.Instance, pid int) { j.startMonitor.observeLaunch(t, id, pid) }
 	g.LastStartProgress = func(id faults.Instance) time.Duration {
 		return recorder.Ask(t.recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().LastStartProgress(id) })

@@ -2,12 +2,15 @@ package trial
 
 import (
 	"context"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
+	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -18,8 +21,8 @@ type Route struct {
 	// Repeated is nil unless the request was seen to work again with fresh values.
 	Repeated *route.Route
 	State    *State
-	// Saved holds the values that the request takes from earlier answers.
-	Saved map[string]string
+	// Session has the earlier requests that a new process needs, because it keeps their results in its memory.
+	Session []manifest.Request
 }
 
 // withTarget calls use with a job that has the same servers and processes, and other keys about what they owe.
@@ -39,7 +42,9 @@ func (j *Job) executeRoute(ctx context.Context, s scenario.Scenario, baseline *p
 	}
 	s.Route = r.Name
 	o.State, o.SharedSetup, o.ReadsControls, o.Learned.Outbox = o.Route.State, nil, false, r.Outbox
-	return j.withTarget(r.Target(j.launcher.Target), func(j *Job) (Outcome, error) {
+	target := r.Target(j.launcher.Target)
+	target.App.Place = slices.Concat(o.Route.Session, target.App.Place)
+	return j.withTarget(target, func(j *Job) (Outcome, error) {
 		j.eventReader = manifest.ReaderWith(j.eventReader, r.Reader(route.Destination{Kind: brokers.Kind(j.launcher.Target.Broker.Kind)}, placed[0]))
 		for _, d := range j.launcher.Destinations {
 			d.EventReader = manifest.ReaderWith(d.EventReader, r.Reader(route.Destination{Name: d.Server.DestinationName(), Kind: d.Kind()}, placed[0]))
@@ -53,7 +58,10 @@ func (t *trial) useRoute() {
 	t.commitLog.Route, t.commitLog.OrderTable = &ledger.RouteLog{Route: t.route}, t.route.First.Table
 	t.commitLog.Operations.MayAnswerWithoutCommit = !t.route.PromisesCommit
 	t.prober.HasNoExtraOrder = !t.route.IsRepeated
-	t.instances.UseSetupValues(t.options.Route.Saved)
+}
+
+func (t *trial) countChanges() int {
+	return t.recorder.LedgerChangeCount() + len(lists.Keep(t.proxyBoard.FaultStatuses(), wire.Status.Fired))
 }
 
 // writeNotDue tells the rules how far each call of a route has got in the end.

@@ -9,16 +9,13 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/outboxtest/outboxtest/internal/spec/databases"
-	"github.com/outboxtest/outboxtest/internal/trial/scheduler"
-	"github.com/outboxtest/outboxtest/internal/trial/skipper"
-
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/alarm"
 	"github.com/outboxtest/outboxtest/internal/trial/connections"
@@ -28,6 +25,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
 	"github.com/outboxtest/outboxtest/internal/trial/notes"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/trial/scheduler"
+	"github.com/outboxtest/outboxtest/internal/trial/skipper"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/trial/workload"
 	"github.com/outboxtest/outboxtest/internal/wire"
@@ -223,7 +222,9 @@ func (t *trial) recordHistoryHeader() {
 	head.Destinations, head.Called = t.describeDestinations(), t.describeCalled()
 	head.Alarm = alarm.Describe(m.Manifest, t.watchesAlarm())
 	head.Schedule = t.describeSchedule()
-	t.writeRolesToHeader(head)
+	if t.writeRolesToHeader(head); t.route != nil {
+		head.Unstored = t.route.Unstored
+	}
 	if h := m.Handlers; h != nil {
 		head.Handlers, head.Footprints = h.Names, h.Effects
 		head.EffectQuery = h.Applied + strings.Join(slices.Sorted(maps.Values(h.Effects)), ", ")

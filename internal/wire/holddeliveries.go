@@ -21,3 +21,15 @@ func (b *Board) HoldDeliveries(role faults.Role) (deliveries, answers *MessageHo
 		return isHeld
 	}), answers
 }
+
+// HoldDeliveryAfter lets so many deliveries to a role pass, and holds back the next one.
+func (b *Board) HoldDeliveryAfter(role faults.Role, count int) *MessageHold {
+	return b.addMessageHold(func(c *conn, m numberedEvent) bool {
+		isFromServer := m.event.Kind == frame.Push || m.event.Kind == frame.Reply
+		if isDelivery := isFromServer && m.event.Message != nil && label.KindOf(m.label).MayDeliver(); !isDelivery || !c.link.name.Is(role) {
+			return false
+		}
+		count--
+		return count == -1
+	})
+}

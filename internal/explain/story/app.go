@@ -6,6 +6,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -16,6 +17,27 @@ const useOneTransaction = "Write the order and its outbox row in one transaction
 
 func noRowCause() Cause {
 	return Cause{noOutboxRow, "The order commits without an outbox row, so the unsent event exists only in the app's memory.", useOneTransaction}
+}
+
+// rulesOfRoutes come first, because no retry and no acknowledgement could save an event that is stored nowhere.
+func (a appChecks) rulesOfRoutes() []causeRule {
+	return []causeRule{{properties.NoLostEvent, a.lacksUnstoredEvent, noRowCause()}}
+}
+
+// lacksUnstoredEvent reports whether a fault has cost an event that the app sends from its memory.
+func (a appChecks) lacksUnstoredEvent() bool {
+	t := a.trace
+	if t.firstFault(faults.App) == nil || t.cameInTheEnd || t.exchanges.UseReplication() {
+		return false
+	}
+	return slices.ContainsFunc(t.view.Trial.Unstored, func(eventType string) bool {
+		countIn := func(types []string) int {
+			return len(lists.Keep(types, func(other string) bool { return other == eventType }))
+		}
+		arrived := lists.Keep(t.ledgers.brokerLog, func(m history.Message) bool { return m.Order == t.order && m.Type == eventType })
+		call := t.view.OperationOf(t.order)
+		return call != nil && len(arrived) < countIn(call.Events)-countIn(call.NotDue)
+	})
 }
 
 // directSendRules need no knowledge of the order's table, so they come last.

@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // These limits say how long a lesson waits for more, on the service's clock.
 const (
-	// minRestTime is longer than the usual poll intervals of five and ten seconds.
-	minRestTime = 12 * time.Second
+	// MinRestTime is longer than the usual poll intervals of five and ten seconds.
+	MinRestTime = 12 * time.Second
 	// longestUsualDelay covers a job that runs once a minute. A later output counts only in a service that has no earlier one.
 	longestUsualDelay = 65 * time.Second
 )
@@ -25,6 +26,10 @@ type Background struct {
 	Changes map[Change]bool
 	// RestTime is how long the service must do nothing before a request has had all its outputs.
 	RestTime time.Duration
+	// IsAlwaysBusy means that some process never sleeps.
+	IsAlwaysBusy bool
+	// MachineNames stay out of what is learned.
+	MachineNames footprint.MachineNames
 	// isOfRequests has each type of message. It is false for those that idle time brings.
 	isOfRequests map[string]bool
 }
@@ -133,10 +138,10 @@ func restTimeFor(delays []time.Duration) time.Duration {
 		delays = usual
 	}
 	longest := slices.Max(append(delays, 0))
-	if longest > minRestTime { // the pass may have met a timer of a minute late in its period
+	if longest > MinRestTime { // the pass may have met a timer of a minute late in its period
 		return max(longestUsualDelay, longest+longest/4)
 	}
-	return max(minRestTime, 2*longest)
+	return max(MinRestTime, 2*longest)
 }
 
 // CountWork returns a number that grows with all that a request may have caused.

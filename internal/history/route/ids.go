@@ -4,7 +4,9 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
 // useStoredIDs names an event by the key of its outbox row if it carries that, because a consumer's inbox does so too.
@@ -39,4 +41,28 @@ func (e event) ruleWithOwnKeyOf(row outboxrow.Change, all []event) string {
 		}
 	}
 	return ""
+}
+
+// eventIDPattern matches the names of an event's own id. It leaves out those of a delivery, and the message-id that clients add.
+var eventIDPattern = lazyregexp.New(`(?i)(event|outbox|webhook|nats-msg|^ce)[-_]?(uu)?id$|idempoten|dedup`)
+
+// useOwnIDs names an event by the id that its relay makes up, so that a retry with another id shows. A consumer's effects say more,
+// and a receiver that also gets a stored id can go by that one.
+func (r *Route) useOwnIDs(events []event, rows []*write, delivered []event) {
+	for i, o := range r.Outputs {
+		isOfType := func(e event) bool { return e.eventType == o.Type }
+		at := slices.IndexFunc(events, isOfType)
+		if o.IsIDStored || rows[at] == nil || slices.ContainsFunc(delivered, isOfType) {
+			continue
+		}
+		e, stored := events[at], append(keysOf(rows[at].Change), valuesOf(rows[at].Change)...)
+		ids := lists.Keep(e.fields, func(f fieldrule.Field) bool { return eventIDPattern.MatchName(f.Name) && hasGeneratedPart(f.Value) })
+		isStored := func(f fieldrule.Field) bool { return slices.Contains(stored, f.Value) }
+		if len(ids) == 0 || slices.ContainsFunc(ids, isStored) || e.hasPrimaryKeyOf(rows[at].Change) {
+			continue
+		}
+		if len(lists.Keep(events, func(other event) bool { return other.valueAt(ids[0].Rule) == ids[0].Value })) == 1 {
+			r.Outputs[i].IDFields, r.Outputs[i].IsIDStored = []string{ids[0].Rule}, true
+		}
+	}
 }

@@ -56,6 +56,8 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 	if r.useStoredIDs(events, rows); isCounted {
 		r.learnMarks(l.Commits)
 	}
+	r.useOwnIDs(events, rows, eventsIn(l.Delivered...))
+	r.learnUnstored(l, events, rows)
 	r.learnEffects(l)
 	return r, nil
 }

@@ -27,6 +27,8 @@ type Route struct {
 	Effects map[faults.Role]manifest.Footprint
 	// Outbox names the tables in which the outputs wait.
 	Outbox []string
+	// Unstored has the types of the outputs that the app sends from its memory.
+	Unstored []string
 	// CountsPending means that [Attribution.Pending] counts the outputs that have yet to be sent.
 	CountsPending bool
 	// Changes lists all that the request and its hops commit.

@@ -67,8 +67,8 @@ func TestBackgroundTellsTimersFromRelays(t *testing.T) {
 		first, second, rest time.Duration
 		isTimer             bool
 	}{
-		"timer":      {time.Second, time.Minute, minRestTime, true},
-		"fast relay": {time.Second, 2 * time.Second, minRestTime, false},
+		"timer":      {time.Second, time.Minute, MinRestTime, true},
+		"fast relay": {time.Second, 2 * time.Second, MinRestTime, false},
 		"slow relay": {30 * time.Second, 31 * time.Second, longestUsualDelay, false},
 	} {
 		p, row := Pass{Requests: []PlayedRequest{{}}, End: 2 * time.Minute}, rowOf(outboxrow.Update, "leases", "1")

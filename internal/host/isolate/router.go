@@ -41,6 +41,8 @@ type Routes struct {
 	// HandOver takes a connection that leads to [LedToDatabase] or [LedToBroker], with the bytes that have been read from
 	// it already. It must close the connection in the end.
 	HandOver func(a Attempt, client net.Conn, firstBytes []byte)
+	// DialAll takes the place of HandOver for a program that is not under test. It gets each connection, and none is refused.
+	DialAll func(context.Context, Attempt) (net.Conn, error)
 	// OfferTLS is nil unless TLS ends here. What is inside then decides where a connection leads.
 	OfferTLS func(client *net.TCPConn, host string) TLSClient
 }
@@ -108,10 +110,16 @@ func (r *router) route(accepted net.Conn, task *backlog.Task) {
 		a.LedTo = LedToApp
 	}
 	r.record(a) // first, because the program may exit as soon as it is refused
-	switch a.LedTo {
-	case "":
+	r.connect(a, client, firstBytes, task)
+}
+
+func (r *router) connect(a Attempt, client stream, firstBytes []byte, task *backlog.Task) {
+	switch {
+	case r.routes.DialAll != nil:
+		r.forward(client, firstBytes, func(ctx context.Context) (net.Conn, error) { return r.routes.DialAll(ctx, a) })
+	case a.LedTo == "":
 		reset(client)
-	case LedToApp:
+	case a.LedTo == LedToApp:
 		task.End()
 		r.forward(client, firstBytes, r.routes.DialApp)
 	default:

@@ -24,6 +24,9 @@ const repeatCount = 12
 type lesson struct {
 	*sample
 	route.Lesson
+	oldRows []route.OldRow
+	// session is [trial.Route.Session].
+	session []manifest.Request
 	// stateAtRest is the state before the request, once the work of the earlier ones is done.
 	stateAtRest *trial.State
 	whyFailed   string
@@ -34,8 +37,32 @@ type lesson struct {
 	newStates []string
 }
 
-func takeLesson(ctx context.Context, job sweep.RequestObserver, s *sample, b route.Background) (*lesson, error) {
-	l := &lesson{sample: s, Lesson: route.Lesson{EarlierRows: s.earlierRows, Background: b}}
+// takeLesson sends the request alone. If that does not work, it tries again with the request's session.
+func (p *playback) takeLesson(ctx context.Context, job sweep.RequestObserver, s sample) (*lesson, error) {
+	alone, err := p.tryLesson(ctx, job, s, nil)
+	if err != nil || alone.hasWorked() {
+		return alone, err
+	}
+	var session []manifest.Request
+	if session, s.request = withSession(s.request, s.earlierRequests); len(session) == 0 {
+		return alone, nil
+	}
+	if l, err := p.tryLesson(ctx, job, s, session); err != nil || l.hasWorked() {
+		return l, err
+	}
+	return alone, nil
+}
+
+func (l *lesson) hasWorked() bool { return l.whyFailed == "" && !l.hasLostFootprint() }
+
+// hasLostFootprint is true, for example, of a form that now redirects to the login with the same status.
+func (l *lesson) hasLostFootprint() bool {
+	return l.hasFootprint && l.isSilent() && l.Background.FootprintOf(l.Calls[0], l.Activity) == ""
+}
+
+func (p *playback) tryLesson(ctx context.Context, job sweep.RequestObserver, s sample, session []manifest.Request) (*lesson, error) {
+	b := p.background
+	l := &lesson{sample: &s, Lesson: route.Lesson{Background: b}, oldRows: p.oldRows, session: session}
 	err := job.ObserveRequests(ctx, s.state, func(ctx context.Context, o *trial.Observed) (err error) {
 		if err := awaitRest(ctx, o, b); err != nil {
 			return err
@@ -68,12 +95,12 @@ func describeTargetError(ctx context.Context, err error) string {
 
 // send returns what follows from so many calls with the request.
 func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.Request, count int) (seen route.Lesson, err error) {
-	seen = route.Lesson{EarlierRows: l.EarlierRows, Background: l.Background}
-	o.Instances.UseSetupValues(l.saved)
-	if err := errors.Join(o.Instances.UsePlace([]manifest.Request{request}), o.DB.SeparateSequences(ctx)); err != nil {
+	seen = route.Lesson{EarlierRows: l.earlierRows, Background: l.Background}
+	if err := errors.Join(o.Instances.UsePlace(append(slices.Clip(l.session), request)), o.DB.SeparateSequences(ctx)); err != nil {
 		return seen, err
 	}
-	since := o.Elapsed()
+	before, stopSpacing := o.ReadRows(ctx, l.oldRows), o.SpaceDeliveries(ctx)
+	defer stopSpacing()
 	for n := 1; n <= count; n++ {
 		if a := o.Place(ctx, scenario.Order{Order: fmt.Sprint("o", n)}); a.Outcome != history.OK {
 			failure := cmp.Or(a.TargetError, &trial.TargetError{What: a.Reason})
@@ -84,8 +111,12 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 	if err := awaitRest(ctx, o, l.Background); err != nil {
 		return seen, err
 	}
+	stopSpacing()
 	seen.Calls = o.Calls()
-	seen.Activity, err = o.Activity(ctx, since, true)
+	seen.Activity, err = o.Activity(ctx, seen.Calls[0].SentAt, true)
+	for i, after := range o.ReadRows(ctx, l.oldRows) {
+		seen.AddOldVersion(l.oldRows[i], before[i], after)
+	}
 	return seen, err
 }
 
@@ -93,7 +124,13 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 func awaitRest(ctx context.Context, o *trial.Observed, b route.Background) error {
 	const steps, longestStep, maxRounds = 6, 5 * time.Second, 10
 	begin := o.Elapsed()
-	for changedAt, traffic, work := begin, 0, 0; o.Elapsed() < min(changedAt+b.RestTime, begin+maxRounds*b.RestTime); {
+	idleTime := func() time.Duration { // a worker that is slow to start, or that a busy machine holds up, is not at rest
+		if b.IsAlwaysBusy {
+			return o.Elapsed()
+		}
+		return o.Elapsed() - o.BusyTime
+	}
+	for changedAt, traffic, work := idleTime(), 0, 0; idleTime() < changedAt+b.RestTime && o.Elapsed() < begin+maxRounds*b.RestTime; {
 		if err := o.Pause(ctx, min(b.RestTime/steps, longestStep)); err != nil {
 			return err
 		}
@@ -106,7 +143,7 @@ func awaitRest(ctx context.Context, o *trial.Observed, b route.Background) error
 			return err
 		}
 		if count := b.CountWork(a); count != work {
-			work, changedAt = count, o.Elapsed()
+			work, changedAt = count, idleTime()
 		}
 	}
 	return o.DB.FlushCommits(ctx)

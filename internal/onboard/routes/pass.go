@@ -11,7 +11,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/host/machine"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -29,14 +31,17 @@ const (
 type sample struct {
 	route.PlayedRequest
 	answered
-	state       *trial.State
-	earlierRows []outboxrow.Change
+	state           *trial.State
+	earlierRows     []outboxrow.Change
+	earlierRequests []earlierRequest
+	// hasFootprint means that the request has committed or sent something that idle time does not.
+	hasFootprint bool
 }
 
 // answered is a request that accepts the answer which it has got.
 type answered struct {
 	request        manifest.Request
-	saved          map[string]string
+	exchange       *har.Exchange
 	promisesCommit bool
 	// failure describes the answer if the request has not worked.
 	failure string
@@ -46,6 +51,7 @@ type answered struct {
 type playback struct {
 	samples    []*sample
 	background route.Background
+	oldRows    []route.OldRow
 	// failureByName has the end of a sentence about each route's last failed request.
 	failureByName map[string]string
 	notes         []string
@@ -61,7 +67,10 @@ type player struct {
 	mu               sync.Mutex
 	namer            route.Namer
 	played           []route.PlayedRequest
+	earlierRequests  []earlierRequest
 	footprintsByName map[string][]string
+	// countAtLastRest is the length of played when the service was last given time for its work.
+	countAtLastRest int
 }
 
 // play sends all requests at their own pace, and then watches the idle service.
@@ -83,6 +92,11 @@ func play(ctx context.Context, live *trial.Observed, from source) (*playback, er
 	}
 	activity, err := live.Activity(ctx, 0, true)
 	p.background = route.LearnBackground(route.Pass{Activity: activity, Requests: p.played, End: live.Elapsed()})
+	p.background.IsAlwaysBusy = !live.AwaitIdle(ctx, route.MinRestTime)
+	p.background.MachineNames, p.oldRows = machine.Names(), activity.UpdatedOldRows()
+	for i, r := range p.played {
+		p.earlierRequests[i].isDurable = p.background.FootprintOf(r.Call, activity) != ""
+	}
 	p.keepOneOfEachKind(activity)
 	return &p.playback, err
 }
@@ -140,9 +154,13 @@ func (p *player) end(ctx context.Context, s *sample) error {
 	for _, c := range activity.Commits {
 		p.namer.AddRows(c.Changes)
 	}
-	p.played = append(p.played, s.PlayedRequest)
+	p.played, p.earlierRequests = append(p.played, s.PlayedRequest), append(p.earlierRequests, earlierRequest{request: s.request, exchange: s.exchange, isRead: s.IsRead})
 	footprint, known := route.Background{}.FootprintOf(s.Call, activity), p.footprintsByName[s.Name]
-	if isPlainRead := s.IsRead && footprint == ""; isPlainRead || slices.Contains(known, footprint) || len(known) == maxSamples {
+	if isPlainRead := s.IsRead && footprint == ""; isPlainRead || slices.Contains(known, footprint) {
+		return err
+	}
+	if len(known) == maxSamples {
+		p.noteUntestedKinds(s.Name)
 		return err
 	}
 	p.samples, p.footprintsByName[s.Name] = append(p.samples, s), append(known, footprint)
@@ -161,7 +179,11 @@ func (p *player) watchIdleTime(ctx context.Context) error {
 	)
 	begin, beginOnClock := time.Now(), p.live.Elapsed()
 	watch := func(onClock, inRealTime time.Duration) (err error) {
-		for err == nil && p.live.Elapsed()-beginOnClock < onClock && time.Since(begin) < inRealTime {
+		for err == nil && p.live.Elapsed()-beginOnClock < onClock {
+			// A slow machine skips slowly, and must still see the same timers.
+			if hasSkipped := p.live.Elapsed()-beginOnClock > time.Since(begin)+step; !hasSkipped && time.Since(begin) > inRealTime {
+				break
+			}
 			err = p.live.Pause(ctx, step)
 		}
 		return err
@@ -188,12 +210,18 @@ func (p *player) keepOneOfEachKind(activity route.Activity) {
 		if s.IsRead && footprint == "" || slices.Contains(kindsByName[s.Name], footprint) {
 			continue
 		}
-		switch kindsByName[s.Name] = append(kindsByName[s.Name], footprint); {
-		case len(kindsByName[s.Name]) <= maxKinds:
-			s.earlierRows, kept = slices.Clip(rows), append(kept, s)
-		case len(kindsByName[s.Name]) == maxKinds+1:
-			p.notes = append(p.notes, fmt.Sprintf("%s commits in more than %d ways, and only the first ones are tested.", s.Name, maxKinds))
+		if kindsByName[s.Name] = append(kindsByName[s.Name], footprint); len(kindsByName[s.Name]) > maxKinds {
+			p.noteUntestedKinds(s.Name)
+			continue
 		}
+		s.earlierRows, s.earlierRequests = slices.Clip(rows), p.earlierRequests[:slices.Index(p.played, s.PlayedRequest)]
+		s.hasFootprint, kept = footprint != "", append(kept, s)
 	}
 	p.samples = kept
+}
+
+func (p *player) noteUntestedKinds(name string) {
+	if note := name + " commits in many ways, and only the first ones are tested."; !slices.Contains(p.notes, note) {
+		p.notes = append(p.notes, note)
+	}
 }

@@ -58,7 +58,7 @@ func find(ctx context.Context, s *session.Session, r *sweep.Run, sc scenario.Sce
 	r.ReportProgress("requests", 0, 1)
 	err := r.OnJobs(ctx, 1, func(ctx context.Context, job sweep.RequestObserver, _ int) error {
 		return job.ObserveRequests(ctx, nil, func(ctx context.Context, o *trial.Observed) (err error) {
-			f.playback, err = play(ctx, o, source{r.Target, s.Guard, r.Options.Secrets})
+			f.playback, err = play(ctx, o, source{r.Target, s, r.Options.Secrets})
 			return err
 		})
 	})
@@ -93,7 +93,7 @@ func (f *finder) takeLessons(ctx context.Context) error {
 	f.lessons = make([]*lesson, len(f.samples))
 	f.run.ReportProgress("routes", 0, len(f.samples))
 	return f.run.OnJobs(ctx, len(f.samples), func(ctx context.Context, job sweep.RequestObserver, i int) (err error) {
-		f.lessons[i], err = takeLesson(ctx, job, f.samples[i], f.background)
+		f.lessons[i], err = f.takeLesson(ctx, job, *f.samples[i])
 		f.run.ReportProgress("routes", int(done.Add(1)), len(f.samples))
 		return err
 	})
@@ -158,6 +158,8 @@ func (f *finder) add(name string, l *lesson) {
 	switch {
 	case err != nil:
 		leaveOut(err.Error())
+	case l.hasLostFootprint() && !l.IsRead && len(f.unexplainedTypes()) > 0: // by itself, the footprint may have been a worker's
+		leaveOut("when it was sent again to new processes, it got the same status and committed nothing")
 	case len(r.Outputs) == 0 && len(r.LeftOut) > 0:
 		f.found.Notes = append(f.found.Notes, name+" is not tested, because it has only "+r.LeftOut[0]+".")
 	case len(r.Outputs) == 0:
@@ -171,7 +173,7 @@ func (f *finder) add(name string, l *lesson) {
 		if r.Doubt != "" {
 			f.found.Doubts = append(f.found.Doubts, name+" "+r.Doubt)
 		}
-		l.judged = &trial.Route{Route: r, State: l.stateAtRest, Saved: l.saved}
+		l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session}
 		f.found.Judged = append(f.found.Judged, l.judged)
 	}
 }
@@ -186,15 +188,21 @@ func (f *finder) addMissing() {
 			found.Unjudged = append(found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: "no such request has worked" + f.failureByName[baseName(name)]})
 		}
 	}
-	for _, eventType := range f.background.Types() {
-		isSeen := slices.ContainsFunc(f.lessons, func(l *lesson) bool { return l.whyFailed != "" || l.HasSent(eventType) })
-		if !isSeen {
+	for _, eventType := range f.unexplainedTypes() {
+		if len(found.Unjudged) == 0 {
 			found.Notes = append(found.Notes, "The service also sent "+eventType+", which followed from no single request and is not tested.")
 		}
 	}
 	if found.Notes = append(found.Notes, f.notes...); len(found.Judged)+len(found.Unjudged) == 0 && manifest.HasOnlyRoutes(f.run.Target.Manifest) {
 		found.Doubts = append(found.Doubts, "no request has led to a message, a call or a mail that can be judged")
 	}
+}
+
+// unexplainedTypes returns the messages of the pass that no lesson has shown.
+func (f *finder) unexplainedTypes() []string {
+	return lists.Keep(f.background.Types(), func(eventType string) bool {
+		return !slices.ContainsFunc(f.lessons, func(l *lesson) bool { return l.HasSent(eventType) })
+	})
 }
 
 // findOrder looks for one route that can be repeated, or tries only the named one.

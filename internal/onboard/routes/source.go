@@ -8,18 +8,20 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/capture"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
 // source is the manifest's key requests.
 type source struct {
 	manifest.Target
-	guard   *proc.Guard
+	session *session.Session
 	secrets *secret.Set
 }
 
@@ -33,9 +35,8 @@ func (s source) sendAll(ctx context.Context, p *player) error {
 	}
 	for _, r := range s.Requests.Send {
 		p.pass(ctx, r, false, func() answered {
-			saved := p.live.Instances.SetupValues()
 			a := p.live.Instances.SendSetupRequest(ctx, app.Instance, r)
-			return answered{request: r, saved: saved, promisesCommit: true, failure: a.Reason}
+			return answered{request: r, promisesCommit: true, failure: a.Reason}
 		})
 	}
 	return nil
@@ -69,9 +70,13 @@ func (s source) runCommand(ctx context.Context, app service) error {
 	defer proxy.Close()
 	proxy.Attach(ctx, app)
 	var output lastLines
-	command, err := proc.Start(ctx, proc.Spec{
-		Name: "requests.run", Argv: call.Argv, Dir: s.CommandDir(manifest.Command{Dir: s.Requests.Dir}), Guard: s.guard, OnLine: output.add,
-	})
+	spec := proc.Spec{Name: "requests.run", Argv: call.Argv, Dir: s.CommandDir(manifest.Command{Dir: s.Requests.Dir}), Guard: s.session.Guard, OnLine: output.add}
+	if s.Isolate {
+		if err := proxy.ShareDatabase(ctx, s.session.RoleCommand, &spec); err != nil {
+			return err
+		}
+	}
+	command, err := proc.Start(ctx, spec)
 	if err != nil {
 		return errorOfRequests("write the program and its arguments as a list", "%v", err)
 	}
@@ -121,6 +126,18 @@ func (s service) Watch(ctx context.Context, x *har.Exchange, send func()) {
 	request := requestOf(*x)
 	s.player.pass(ctx, request, !x.IsWrite(), func() answered {
 		send()
-		return withAnswer(request, *x)
+		a := withAnswer(request, *x)
+		a.exchange = x
+		return a
 	})
+}
+
+// FinishWork implements [capture.Worker]. It waits once for each request that has worked, so that a broken login costs little.
+func (s service) FinishWork(ctx context.Context) bool {
+	p := s.player
+	if p.countAtLastRest == len(p.played) {
+		return false
+	}
+	p.countAtLastRest = len(p.played)
+	return awaitRest(ctx, p.live, route.Background{RestTime: route.MinRestTime}) == nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/host/machine"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -43,7 +44,7 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 	} else {
 		w.traffic.withLock(func() { seen.Requests = w.traffic.requests })
 	}
-	seen.FurtherMessages, seen.Overtaken, seen.MachineNames = w.furtherMessages(), w.overtaken, machineNames()
+	seen.FurtherMessages, seen.Overtaken, seen.MachineNames = w.furtherMessages(), w.overtaken, machine.Names()
 	for _, p := range w.traffic.published() {
 		seen.Messages = append(seen.Messages, p.Message)
 		if p.role == faults.Relay {

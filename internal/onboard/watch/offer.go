@@ -35,6 +35,8 @@ type offer struct {
 	// openWrites counts the writes that are not printed yet. Their events wait for that.
 	openWrites       atomic.Int32
 	workersStartedAt time.Time
+	// workerLoadedAt is when a worker that has yet to subscribe was last seen at work.
+	workerLoadedAt time.Time
 	// hasRequests is true once the service may have got one. requestCount counts those of the clients, and reading guards it.
 	hasRequests  bool
 	requestCount int
@@ -302,4 +304,9 @@ func withoutTokens(uri string) string {
 		}
 		return word
 	})
+}
+
+// DialDatabase serves [capture.Proxy.ShareDatabase].
+func (o *offer) DialDatabase(ctx context.Context) (net.Conn, error) {
+	return o.live.Instances.Get(faults.App.Instance(0)).DialDatabase(ctx)
 }

@@ -43,7 +43,7 @@ type RecordError struct{ error }
 type Recorder struct {
 	RecordOptions
 	in      *Init
-	guard   *proc.Guard
+	session *session.Session
 	proxy   *capture.Proxy
 	command *proc.Process
 	// offerCount counts the starts that have got requests of this recording.
@@ -139,7 +139,7 @@ func (r *Recorder) LastStart() *Findings { return r.found }
 // requests work, and has no order. The findings are nil unless the service has failed.
 func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings, err error) {
 	in := r.in
-	r.guard, r.untriedRelays, in.untriedRelays = s.Guard, in.untriedRelays, nil // no other process takes the place of one that fails
+	r.session, r.untriedRelays, in.untriedRelays = s, in.untriedRelays, nil // no other process takes the place of one that fails
 	if !in.hasStarted {
 		in.presumeSchema()
 	}
@@ -293,12 +293,22 @@ func (r *Recorder) invite(ctx context.Context) (err error) {
 	default:
 		r.tell("record", "The service is at http://localhost:%d until %s has ended.", r.proxy.Port, r.Command[0])
 		// The command outlives this start of the service.
-		r.command, err = proc.Start(context.WithoutCancel(ctx), proc.Spec{Name: "the command after --", Argv: r.Command, Guard: r.guard, OnLine: r.showOutput})
+		r.command, err = r.startCommand(context.WithoutCancel(ctx))
 	}
 	if err != nil {
 		return RecordError{err}
 	}
 	return nil
+}
+
+func (r *Recorder) startCommand(ctx context.Context) (*proc.Process, error) {
+	spec := proc.Spec{Name: "the command after --", Argv: r.Command, Guard: r.session.Guard, OnLine: r.showOutput}
+	if r.in.Draft.Manifest.Isolate {
+		if err := r.proxy.ShareDatabase(ctx, r.session.RoleCommand, &spec); err != nil {
+			return nil, err
+		}
+	}
+	return proc.Start(ctx, spec)
 }
 
 func (r *Recorder) showOutput(line string) {

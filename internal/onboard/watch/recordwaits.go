@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -33,8 +34,10 @@ func (o *offer) mayStillSubscribe(c manifest.ConsumerProgram) bool {
 		return true
 	case p.polls && !p.usesBroker:
 		return false
+	case !p.polls && proc.IsAnyAtWork(o.instanceOf(c.Key).LocalPIDs()):
+		o.workerLoadedAt = time.Now()
 	}
-	return time.Since(o.workersStartedAt) < outlook.SettlingTime+3*o.appStartTime
+	return time.Since(o.workersStartedAt) < outlook.SettlingTime+3*o.appStartTime || time.Since(o.workerLoadedAt) < quietTime
 }
 
 // noteSubscriptions takes the time only before the first message. A later subscription may have needed that message's topic.

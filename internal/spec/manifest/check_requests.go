@@ -123,8 +123,8 @@ func checkRequest(at string, r Request, known templateScope, f *problemList) {
 			f.add(fmt.Sprintf("%s.accepted[%d]", at, i), "%d is not a valid %s; write %d to %d", status, what, lowest, highest)
 		}
 	}
-	if r.Once != "" && r.Once != oncePerCustomer {
-		f.add(at+".once", "%q is not a valid value; write %s to send the request only for the first order of each customer, or leave it out", r.Once, oncePerCustomer)
+	if r.Once != "" && r.Once != OncePerCustomer {
+		f.add(at+".once", "%q is not a valid value; write %s to send the request only for the first order of each customer, or leave it out", r.Once, OncePerCustomer)
 	}
 	if _, err := fieldrule.CompileForResponse(r.ID); r.ID != "" && err != nil {
 		f.add(at+".id", "%v", err)

@@ -215,7 +215,7 @@ func constrain(in reflect.Type, key string, value map[string]any) {
 	case "Limits.ordering":
 		among(orderingNone)
 	case "Request.once":
-		among(oncePerCustomer)
+		among(OncePerCustomer)
 	case "Request.http":
 		value["pattern"] = "^(" + strings.Join(httpMethods(), "|") + ") (/|\\{\\{)"
 	case "Request.accepted":

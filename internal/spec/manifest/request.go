@@ -81,11 +81,11 @@ func (r Request) templates() []string {
 	return slices.Concat([]string{r.HTTP, r.Body}, r.Run, slices.Collect(maps.Values(r.Headers)))
 }
 
-// oncePerCustomer is the only valid value of Request.Once.
-const oncePerCustomer = "customer"
+// OncePerCustomer is the only valid value of Request.Once.
+const OncePerCustomer = "customer"
 
 // ForCustomer reports whether the request is sent only for a customer's first order.
-func (r Request) ForCustomer() bool { return r.Once == oncePerCustomer }
+func (r Request) ForCustomer() bool { return r.Once == OncePerCustomer }
 
 // Accepts reports whether a status means that the request succeeded.
 func (r Request) Accepts(status int) bool {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"net"
+	"net/netip"
 	"net/url"
 	"os"
 	"slices"
@@ -334,4 +335,9 @@ func (in *Instance) ListeningPorts() []int {
 		return nil
 	}
 	return in.isolation.namespace.ListeningPorts()
+}
+
+// DialDatabase connects to the trial's database as the isolated instance does, so that any login works.
+func (in *Instance) DialDatabase(ctx context.Context) (net.Conn, error) {
+	return in.dialPort(ctx, int(netip.MustParseAddrPort(isolate.DatabaseAddr).Port()))
 }

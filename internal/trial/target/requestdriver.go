@@ -5,11 +5,16 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -31,13 +36,16 @@ type requestDriver struct {
 	ctx    context.Context // the context of all requests; it is cancelled when the process exits
 	cancel context.CancelFunc
 
+	createdAt   time.Time
+	hasAnswered atomic.Bool
+
 	mu           sync.Mutex
 	closed       bool
 	runningCalls sync.WaitGroup
 }
 
 func newRequestDriver(ctx context.Context, requests *appRequests, in *Instance) *requestDriver {
-	d := &requestDriver{requests: requests, instance: in}
+	d := &requestDriver{requests: requests, instance: in, createdAt: time.Now()}
 	d.ctx, d.cancel = context.WithCancel(ctx)
 	return d
 }
@@ -128,7 +136,7 @@ func (c *requestCall) sendRequests(op string, o scenario.Order) (a Answer) {
 			c.Discard() // an app that serves one connection at a time would wait on this one, and never hear the command
 		}
 		e := exchange{request: r, app: app, instance: in, addresses: addresses, dial: c.dial}
-		if a = e.sendWithLogin(c.driver.ctx, op); a.Outcome != properties.OK {
+		if a = c.driver.sendOnceAvailable(e, op); a.Outcome != properties.OK {
 			if r.wantsLogin(a.Response.Status) {
 				app.forgetCustomer(o.Customer)
 			}
@@ -154,4 +162,41 @@ func (c *requestCall) sendRequests(op string, o scenario.Order) (a Answer) {
 	}
 	app.saveValuesOfCustomer(o.Customer, addresses.Saved)
 	return a
+}
+
+// sendOnceAvailable repeats the first request to a process while it gets 503 and changes nothing. An app may listen before it has
+// reached its own parts, and only a trial sends a request that early.
+func (d *requestDriver) sendOnceAvailable(e exchange, op string) Answer {
+	const pause = 100 * time.Millisecond
+	g := d.instance.group
+	defer d.hasAnswered.Store(true)
+	if d.hasAnswered.Load() || g == nil || g.CountChanges == nil {
+		return e.sendWithLogin(d.ctx, op)
+	}
+	for end := time.Now().Add(outlook.AnswerTime / 2); ; {
+		before := g.CountChanges()
+		a := e.sendWithLogin(d.ctx, op)
+		isTurnedAway := a.Response.Status == http.StatusServiceUnavailable && g.CountChanges() == before
+		if !isTurnedAway || time.Now().After(end) || wait.Sleep(d.ctx, pause) != nil {
+			return a
+		}
+	}
+}
+
+// IsStillLoading reports whether the app is at work on its first answer. A server such as gunicorn listens before it loads the code,
+// which on a busy machine takes longer than any request.
+func (in *Instance) IsStillLoading() bool {
+	const looks, interval = 10, 20 * time.Millisecond
+	driver, _ := in.Driver()
+	d, takesRequests := driver.(*requestDriver)
+	if !takesRequests || d.hasAnswered.Load() || time.Since(d.createdAt) > maxTimeoutFactor*outlook.AnswerTime {
+		return false
+	}
+	busyLooks := 0
+	for range looks {
+		if wait.Sleep(d.ctx, interval) == nil && proc.IsAnyAtWork(in.LocalPIDs()) {
+			busyLooks++
+		}
+	}
+	return 2*busyLooks > looks
 }

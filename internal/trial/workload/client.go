@@ -231,7 +231,7 @@ func (c *client) awaitAnswer(ctx context.Context, in *target.Instance, driver ta
 		case <-changed:
 		case <-time.After(outlook.AnswerTimeDuringFault):
 		case <-timeout.C:
-			if c.isAppRequestHeld(in.ID) { // the app is waiting for the harness
+			if c.isAppRequestHeld(in.ID) || in.IsStillLoading() {
 				timeout.Reset(outlook.AnswerTime)
 				continue
 			}

@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
@@ -41,6 +42,8 @@ type Proxy struct {
 	server   *http.Server
 	serving  sync.WaitGroup
 	usedPort atomic.Int64
+	// network is nil until [Proxy.ShareDatabase].
+	network *isolate.Namespace
 
 	mu           sync.Mutex
 	current      *start
@@ -54,6 +57,23 @@ type Proxy struct {
 type start struct {
 	Service
 	ctx context.Context
+	// hasGotWrite ends the time in which a 503 means that the service is still starting.
+	hasGotWrite atomic.Bool
+}
+
+// send waits for a service that listens before it has reached its own parts. Its owner sends no request that early.
+func (s *start) send(ctx context.Context, x *har.Exchange) (*http.Response, error) {
+	const pause, maxTries = 200 * time.Millisecond, 25
+	isEarly := x.IsWrite() && !s.hasGotWrite.Swap(true)
+	for tries := 1; ; tries++ {
+		response, err := send(ctx, s, x)
+		if isStarting := isEarly && err == nil && x.Status == http.StatusServiceUnavailable; !isStarting || tries == maxTries {
+			return response, err
+		}
+		if err := errors.Join(response.Body.Close(), wait.Sleep(ctx, pause)); err != nil {
+			return nil, err
+		}
+	}
 }
 
 // RoundTrip gives the request to one start after another, until one has outlived it.
@@ -78,7 +98,7 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 		ctx, cancel := context.WithCancel(s.ctx)
 		context.AfterFunc(r.Context(), cancel)
 		var response *http.Response
-		s.Watch(s.ctx, &x, func() { response, err = send(ctx, s, &x) }) //nolint:bodyclose // the caller closes it, or else the context does
+		s.Watch(s.ctx, &x, func() { response, err = s.send(ctx, &x) }) //nolint:bodyclose // the caller closes it, or else the context does
 		if p.keep(s, &x, response) {
 			return response, err
 		}

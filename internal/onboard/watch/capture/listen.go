@@ -85,5 +85,7 @@ func rewrite(r *httputil.ProxyRequest) {
 // Close frees the port, and ends the requests that still wait.
 func (p *Proxy) Close() {
 	_ = p.server.Close() // nothing depends on the listeners' errors
-	p.serving.Wait()
+	if p.serving.Wait(); p.network != nil {
+		_ = p.network.Close() // the guard ends what is left
+	}
 }

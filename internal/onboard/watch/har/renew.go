@@ -122,6 +122,11 @@ func (x Exchange) answerValues() []AnswerValue {
 	return values
 }
 
+// IssuedValues returns the values of the answer that are long enough to be told apart, and that the request has not sent itself.
+func (x Exchange) IssuedValues() []AnswerValue {
+	return slices.DeleteFunc(x.answerValues(), func(v AnswerValue) bool { return len(v.Value) < minUniqueLength || x.sends(v.Value) })
+}
+
 // withSupplies returns a copy of the exchanges in which each has the values that later requests have taken from its answer.
 func withSupplies(exchanges []Exchange) []Exchange {
 	type origin struct {

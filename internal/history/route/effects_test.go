@@ -1,0 +1,43 @@
+package route
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+func TestAnUpdateOfAnOldRowIsOwedIfItHasChangedAColumn(t *testing.T) {
+	for before, want := range map[string]bool{"free": true, "taken": false} {
+		l, seat := shopLesson(1), rowOf(outboxrow.Update, "seats", "7", "status", "taken")
+		l.Commits[1].Changes = []outboxrow.Change{seat}
+		l.AddOldVersion(l.UpdatedOldRows()[0], rowOf(outboxrow.Update, "seats", "7", "status", before).Row, seat.Row)
+		wantEqual(t, before, slices.Contains(mustLearn(t, l).Entry().Owes, placed+" -> consumer set seats.status"), want)
+	}
+}
+
+func TestARetryWithAnotherEventIDIsAnotherEvent(t *testing.T) {
+	for header, want := range map[string]bool{"Event-Id": true, "X-Delivery-Id": false, "message-id": false} {
+		l := shopLesson(1)
+		attempt := func(n int) manifest.Message {
+			m := l.Sent[0].Message
+			m.Header = map[string][]string{header: {fmt.Sprint("5f0c7e52-93b4-4d6a-8c7e-77d3a4b5c6d", n)}}
+			return m
+		}
+		l.Sent[0].Message, l.Delivered = attempt(0), nil
+		read := mustLearn(t, l).Reader(broker, "o1")
+		wantEqual(t, header, read(attempt(1))[0].ID != read(attempt(2))[0].ID, want)
+	}
+}
+
+func TestAnOutputIsUnstoredUnlessSomethingIsMarked(t *testing.T) {
+	for kind, want := range map[string]bool{outboxrow.Insert: true, outboxrow.Update: false} {
+		l := shopLesson(1)
+		l.Sent[0].Program, l.Delivered, l.Commits[0].Changes = faults.App, nil, l.Commits[0].Changes[:1]
+		l.Commits[1] = commitOf(l.Commits[1].At, faults.App, rowOf(kind, "progress", "1"))
+		wantEqual(t, kind, slices.Contains(mustLearn(t, l).Unstored, placed), want)
+	}
+}

@@ -1,0 +1,45 @@
+package routes
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+func TestASessionRepeatsOnlyWhatNoStateHas(t *testing.T) {
+	sent := func(path, answer string, isDurable bool) earlierRequest {
+		x := har.Exchange{Method: http.MethodPost, URI: path, Answer: manifest.Message{Body: []byte(answer)}}
+		return earlierRequest{request: requestOf(x), exchange: &x, isDurable: isDurable}
+	}
+	const token, basket = `{"token":"tok-12345678"}`, `{"id":"basket-1234"}`
+	checkout := manifest.Request{HTTP: "POST /baskets/basket-1234/buy", Headers: map[string]string{"Authorization": "Bearer tok-12345678"}}
+	for _, c := range []struct {
+		name, want string
+		earlier    []earlierRequest
+	}{
+		{"a login that also commits", "/login, new token", []earlierRequest{sent("/login", token, true)}},
+		{"another user's login", "", []earlierRequest{sent("/login", `{"token":"tok-87654321"}`, true)}},
+		{"a basket in memory", "/baskets, new path", []earlierRequest{sent("/baskets", basket, false), sent("/likes", "{}", true)}},
+		{"a basket in a row", "", []earlierRequest{sent("/baskets", basket, true)}},
+		{"an item just before", "/items", []earlierRequest{sent("/items", "{}", false)}},
+		{"an item of an earlier checkout", "", []earlierRequest{sent("/items", "{}", false), sent("/buy", "{}", true)}},
+	} {
+		session, request := withSession(checkout, c.earlier)
+		var got []string
+		for _, r := range session {
+			got = append(got, strings.TrimPrefix(r.HTTP, "POST "))
+		}
+		if strings.Contains(request.HTTP, ".Saved.") {
+			got = append(got, "new path")
+		}
+		if strings.Contains(request.Headers["Authorization"], ".Saved.") {
+			got = append(got, "new token")
+		}
+		if strings.Join(got, ", ") != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
