@@ -18,7 +18,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// The search for all places of a run may take placesTimeout, and the time of startsForPlaces starts of a role.
+// The search for the places of a run, or of one route, may take placesTimeout, and the time of startsForPlaces starts of a role.
 const (
 	placesTimeout   = 90 * time.Second
 	startsForPlaces = 10
@@ -42,7 +42,8 @@ func (r *Run) ExecuteWithPlaces(ctx context.Context) (report.Result, error) {
 func (r *Run) newPlaceFinder(ctx context.Context, stepwise plan.Recording) func(places.Bug) ([]report.Place, string) {
 	folders := origins.SourceFolders(r.Target)
 	project := sync.OnceValue(func() *callsite.Project { return callsite.NewProject(folders...) })
-	deadline := time.Now().Add(placesTimeout + startsForPlaces*r.Pool.startCost())
+	timeout := placesTimeout + startsForPlaces*r.Pool.startCost()
+	deadline := time.Now().Add(timeout)
 	isOver := func(bool) bool { return time.Now().After(deadline) || r.Budget.isUsedUp() }
 	finder := &places.Finder{Stepwise: stepwise.History, Trace: func(s scenario.Scenario, isEnough func([]history.Event) bool) places.Traced {
 		if len(folders) == 0 || ctx.Err() != nil || isOver(false) {
@@ -65,14 +66,17 @@ func (r *Run) newPlaceFinder(ctx context.Context, stepwise plan.Recording) func(
 			return sourceLines(o.Origins.Lines(project(), x))
 		}}
 	}}
-	hops := r.hopsOf(stepwise)
+	hops, finderByRoute := r.hopsOf(stepwise), map[string]*places.Finder{}
 	return func(b places.Bug) ([]report.Place, string) {
 		if b.Consumer != "" && r.Target.HasBuiltinConsumer() { // the bug is not in that consumer
 			return nil, ""
 		}
 		if ofPath := cmp.Or(stepwise.Run.Scenario.Route, r.Baselines.defaultRoute); cmp.Or(b.Scenario.Route, ofPath) != ofPath { // the hops are another route's
-			own, _ := r.Recorder.recordingOfRun(plan.RouteRun(plan.TargetShape{}, b.Scenario.Route).Name)
-			return (&places.Finder{Stepwise: own.History, Trace: finder.Trace}).Find(b), ""
+			if finderByRoute[b.Scenario.Route] == nil {
+				own, _ := r.Recorder.recordingOfRun(plan.RunOfRoute(b.Scenario.Route))
+				finderByRoute[b.Scenario.Route], deadline = &places.Finder{Stepwise: own.History, Trace: finder.Trace}, time.Now().Add(timeout)
+			}
+			return finderByRoute[b.Scenario.Route].Find(b), ""
 		}
 		return finder.Find(b), hops.NameOf(finder.FindHop(b))
 	}

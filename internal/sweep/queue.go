@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
@@ -15,6 +16,8 @@ type queue struct {
 	wakeUp    wakeUp
 	// holdsBackOthers says after which of the first cells no item begins until that cell has ended. It is set before the first item.
 	holdsBackOthers func(plan.Cell) bool
+	// areRoutesApart lets the cell of a route hold back only the other cells of that route.
+	areRoutesApart bool
 
 	mu           sync.Mutex
 	packer       packer
@@ -36,6 +39,8 @@ type workItem struct {
 	cells        []plan.Cell
 	// mustRunAlone keeps other items from beginning. hasSharedMachine is true once another item has run beside this one.
 	mustRunAlone, hasSharedMachine bool
+	// heldCells return to the queue when the item has finished.
+	heldCells []plan.Cell
 	// The item still has to test cells[nextIndex:endIndex]. The cells from endIndex on were given to another item.
 	nextIndex, endIndex int
 	// startedAt is when the item was handed out. readyAt is when its processes were ready for the first cell.
@@ -166,7 +171,7 @@ func (q *queue) nextItem() *workItem {
 		item.faultFreeRun, q.runsToRetryAlone, item.mustRunAlone = &q.runsToRetryAlone[0], q.runsToRetryAlone[1:], true
 	case len(q.waitingCells) > 0 && q.waitingCells[0].GoesBeforeRecordings():
 		item.cells, q.waitingCells = []plan.Cell{q.waitingCells[0]}, q.waitingCells[1:]
-		item.mustRunAlone = q.holdsBackOthers != nil && q.holdsBackOthers(item.cells[0])
+		q.holdBackFor(item)
 	case len(q.waitingRuns) > 0 && (q.itemsBeforeRun <= 0 || len(q.waitingCells) == 0):
 		item.faultFreeRun, q.waitingRuns, q.itemsBeforeRun = &q.waitingRuns[0], q.waitingRuns[1:], 1
 		if q.packer.sharesStarts { // the cells of a late recording would need a chain of their own
@@ -187,6 +192,19 @@ func (q *queue) nextItem() *workItem {
 	}
 	q.runningItems = append(q.runningItems, item)
 	return item
+}
+
+func (q *queue) holdBackFor(item *workItem) {
+	first := item.cells[0]
+	switch _, isOfRoute := plan.RouteOfRun(first.RunName); {
+	case q.holdsBackOthers == nil || !q.holdsBackOthers(first):
+	case isOfRoute && q.areRoutesApart:
+		isHeld := func(c plan.Cell) bool { return c.RunName == first.RunName }
+		item.heldCells = lists.Keep(q.waitingCells, isHeld)
+		q.waitingCells = slices.DeleteFunc(q.waitingCells, isHeld)
+	default:
+		item.mustRunAlone = true
+	}
 }
 
 // slowestChain returns the running chain that would gain the most time if a second worker took half of its cells.
@@ -236,6 +254,7 @@ func (q *queue) finishItem(item *workItem) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	defer q.wakeUp.notify()
+	q.waitingCells = slices.Insert(q.waitingCells, 0, item.heldCells...)
 	q.finishedTimes = q.finishedTimes.with(item, time.Now())
 	q.runningItems = slices.DeleteFunc(q.runningItems, func(other *workItem) bool { return other == item })
 }

@@ -115,3 +115,19 @@ func TestACellThatHoldsBackOthersGoesBeforeTheRecordings(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFirstCellOfARouteHoldsBackOnlyThatRoute(t *testing.T) {
+	cells := killCells(t, "outage", "same route", "other route")
+	cells[0].Fault.Lasts = faults.TheRetries
+	cells[0].RunName, cells[1].RunName, cells[2].RunName = plan.RunOfRoute("POST /a"), plan.RunOfRoute("POST /a"), plan.RunOfRoute("POST /b")
+	q := newQueue(cells, packer{maxChainLength: 1})
+	q.holdsBackOthers, q.areRoutesApart = func(plan.Cell) bool { return true }, true
+	first, second := q.nextItem(), q.nextItem()
+	if second == nil || second.cells[0].RunName != cells[2].RunName || q.nextItem() != nil {
+		t.Fatalf("only the other route may begin, got %+v", second)
+	}
+	q.finishItem(first)
+	if third := q.nextItem(); third == nil || third.cells[0].String() != cells[1].String() {
+		t.Errorf("the held cell must follow, got %+v", third)
+	}
+}

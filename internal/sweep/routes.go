@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
@@ -151,6 +152,20 @@ func (r *Run) routesForRelays() (names []string) {
 	return names
 }
 
+func (r *Run) lacksOutbox(s scenario.Scenario) bool {
+	route := r.routeOf(s)
+	return route != nil && len(route.Outbox) == 0 && len(route.Unstored) > 0
+}
+
+// wouldRepeatDualWrite reports whether a quick run can spare a cell. Nearly each fault in an app without an outbox costs an event,
+// each proof takes long, and all have the same fix. The route's handlers still get their faults.
+func (r *Run) wouldRepeatDualWrite(c plan.Cell) bool {
+	if !r.Options.Quick || !r.lacksOutbox(c.Scenario) || c.Fault.Target().Is(faults.Consumer) {
+		return false
+	}
+	return r.Findings.HasProvenDualWrite(r.routeOf(c.Scenario).Name)
+}
+
 // whyRunIsLeftOut returns a reason if a fault-free trial of a route has not repeated what was learned. That is no bug of the target,
 // and the other routes go on.
 func (r *Run) whyRunIsLeftOut(run plan.Run, t triage.Trial, err error) string {
@@ -203,7 +218,7 @@ func (r *Run) addRoutes(out *report.Result) {
 		}
 	}
 	for _, route := range r.routes.Judged {
-		entry, why := route.Entry(), r.whyLeftOut(plan.RouteRun(plan.TargetShape{}, route.Name).Name)
+		entry, why := route.Entry(), r.whyLeftOut(plan.RunOfRoute(route.Name))
 		if cellsByRoute[route.Name] == 0 && r.hasTriedAllFaults(*out) {
 			why = cmp.Or(why, "no fault fired during its request")
 		}

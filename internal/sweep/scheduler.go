@@ -92,6 +92,8 @@ func (s *scheduler) needsTrial(c plan.Cell) bool {
 		s.setCellStatus(c, report.NotApplicable, report.ReasonNoLongOutage)
 	case r.Findings.HasViolationForSameFaults(c.Scenario):
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonAlreadyFailed)
+	case r.wouldRepeatDualWrite(c):
+		s.setCellStatus(c, report.NotApplicable, plan.ReasonNoOutbox)
 	default:
 		return true
 	}

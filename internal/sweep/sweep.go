@@ -9,12 +9,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/internal/spec/secret"
-
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/sweep/incident"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/properties"
@@ -36,7 +35,7 @@ func (r *Run) Sweep(ctx context.Context) error {
 	if r.hasOrder() && r.hasContestAmongCells() && r.Options.PointFilter == "" {
 		runs = append(runs, r.contestRun())
 	}
-	s.queue.holdsBackOthers = r.holdsBackOthers
+	s.queue.holdsBackOthers, s.queue.areRoutesApart = r.holdsBackOthers, !r.Options.StopAtFirst
 	s.queue.addRuns(runs, cellsFirst)
 	for _, rec := range r.Recorder.passedRecordings() {
 		if err := s.queueCellsOf(ctx, rec); err != nil {
@@ -58,7 +57,7 @@ func (r *Run) Sweep(ctx context.Context) error {
 // holdsBackOthers reports whether a cell's trial should have the processors, because it may end the run, or because other trials would
 // only prove the same bug beside it. On the real clock, a proof leaves the processors idle.
 func (r *Run) holdsBackOthers(c plan.Cell) bool {
-	if r.Options.Quick && r.skipsTime() {
+	if r.Options.Quick && (r.skipsTime() || r.lacksOutbox(c.Scenario)) {
 		return c.IsSuspect() || r.Options.StopAtFirst && c.IsLongBrokerOutage()
 	}
 	return c.IsSuspect() && r.Options.StopAtFirst

@@ -47,19 +47,25 @@ func (r Route) plus(other Route) Route {
 
 // isInOtherRouteThan reports whether each violation needs a fix in its own route. Only a relay serves many routes.
 func (s Sighting) isInOtherRouteThan(other Sighting) bool {
-	isInRelay := s.isInRelay() && other.isInRelay()
+	isInRelay := IsInRelay(s) && IsInRelay(other)
 	return s.Route != other.Route && !isInRelay
 }
 
-func (s Sighting) isInRelay() bool {
-	return isCauseInRelay(s.Cause) && slices.Equal(slices.Compact(faultedPrograms(s.Fault, false)), []string{string(faults.Relay)})
+// IsInRelay reports whether the cause lies in the code that sends an outbox's rows, which may run in the app's process.
+func IsInRelay(s Sighting) bool {
+	return isCauseInRelay(s.Cause) && !slices.ContainsFunc(faultedPrograms(s.Fault, false), func(name string) bool { return faults.Role(name).Base() == faults.Consumer })
 }
 
-// isInOtherRouteThan also knows a relay inside the app's process, by its lines.
+// IsDualWrite reports whether the cause is an event that has no row in its request's transaction.
+func IsDualWrite(s Sighting) bool {
+	return s.Cause == "no-outbox-row" || s.Cause == "published-uncommitted"
+}
+
+// isInOtherRouteThan also knows code that serves several routes, by its lines.
 func (f Finding) isInOtherRouteThan(other Finding) bool {
-	sharesLines := f.hasSourceLines() && other.hasSourceLines() && !f.hasOtherLinesThan(other)
-	isSameRelay := sharesLines && isCauseInRelay(f.causeName()) && isCauseInRelay(other.causeName())
-	return !isSameRelay && f.sighting().isInOtherRouteThan(other.sighting().Sighting)
+	hasSameLines := f.hasSourceLines() && slices.EqualFunc(f.Places, other.Places, func(p, q Place) bool { return slices.Equal(p.Lines, q.Lines) })
+	isSameCode := hasSameLines && f.causeName() == other.causeName()
+	return !isSameCode && f.sighting().isInOtherRouteThan(other.sighting().Sighting)
 }
 
 func isCauseInRelay(cause string) bool {

@@ -25,6 +25,7 @@ func TestRoutesShareOnlyTheBugsOfARelay(t *testing.T) {
 	}{
 		{killOfApp, "no-outbox-row", "POST /a", 1},
 		{killOfApp, "no-outbox-row", "POST /b", 2},
+		{killOfApp, "marked-before-publish", "POST /b", 1},
 		{atRelay, "repeat-applied", "POST /b", 2},
 		{atRelay, "marked-before-publish", "POST /b", 1},
 	} {

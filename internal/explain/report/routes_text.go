@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -114,13 +115,26 @@ func (r Result) routeRemarks() (texts []string) {
 	if len(r.SilentRoutes) > 0 {
 		texts = append(texts, "no output seen: "+strings.Join(r.SilentRoutes, ", "))
 	}
+	if texts = append(texts, r.describeLeftOut()...); r.HasNoOrder {
+		texts = append(texts, "left out: batches and races, because no route can be repeated with fresh values")
+	}
+	return texts
+}
+
+// describeLeftOut says each thing once, with all the routes that it is left out of.
+func (r Result) describeLeftOut() (texts []string) {
+	namesByText := map[string][]string{}
 	for _, route := range r.Routes {
-		if len(route.LeftOut) > 0 {
-			texts = append(texts, "left out of "+route.Name+": "+strings.Join(route.LeftOut, "; "))
+		for _, text := range route.LeftOut {
+			namesByText[text] = append(namesByText[text], route.Name)
 		}
 	}
-	if r.HasNoOrder {
-		texts = append(texts, "left out: batches and races, because no route can be repeated with fresh values")
+	for _, text := range slices.Sorted(maps.Keys(namesByText)) {
+		names := namesByText[text]
+		if len(names) > 1 && len(names) == len(r.Routes) {
+			names = []string{"each route"}
+		}
+		texts = append(texts, "left out of "+strings.Join(names, ", ")+": "+text)
 	}
 	return texts
 }

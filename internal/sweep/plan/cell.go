@@ -98,6 +98,7 @@ const (
 	// the results of shards are merged.
 	ReasonDependsOnTiming   = "an exchange that some fault-free runs have and others have not: the schedule's choice"
 	ReasonDifferentRecovery = "a second fault that did not fire in two trials: the target recovered in another way"
+	ReasonNoOutbox          = "the route has already failed because it has no outbox"
 	ReasonAlreadyFailed     = "the same fault at the same point has already failed with another order"
 	ReasonAlreadyStalled    = "a silence on the same link has already stalled the role, and this one stalled it too in a trial with short waits"
 )

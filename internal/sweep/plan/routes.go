@@ -17,7 +17,7 @@ const routeRunPrefix = "route "
 func RouteRun(s TargetShape, route string) Run {
 	s.Orders, s.CanRollBackOrders = 1, false
 	run := Runs(s)[0]
-	run.Name, run.Scenario.Route = routeRunPrefix+route, route
+	run.Name, run.Scenario.Route = RunOfRoute(route), route
 	return run
 }
 
@@ -29,7 +29,10 @@ func RunsWith(s TargetShape, name string) []Run {
 	return Runs(s)
 }
 
-// RouteOfRun is the inverse of [RouteRun].
+// RunOfRoute returns the name of a [RouteRun].
+func RunOfRoute(route string) string { return routeRunPrefix + route }
+
+// RouteOfRun is the inverse of [RunOfRoute].
 func RouteOfRun(name string) (route string, isRouteRun bool) {
 	return strings.CutPrefix(name, routeRunPrefix)
 }

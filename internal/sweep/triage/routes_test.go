@@ -17,12 +17,15 @@ func TestEachRouteGetsItsOwnFinding(t *testing.T) {
 			failed := lost(t, `app.0/postgres "commit" #1 after`)
 			failed.Scenario.Route = route
 			seen := explainedViolation{story: &story.Story{Cause: &story.Cause{Name: "no-outbox-row"}}}.seenIn(failed)
+			if f.HasProvenDualWrite(route) != (i == 2) {
+				t.Errorf("only the third violation follows a proof in its own route, and this is number %d", i+1)
+			}
 			entry := tr.reportEntryIfNewViolation(properties.NoLostEvent, seen, failed)
 			if isNew := entry != nil; isNew != (i < 2) {
 				t.Fatalf("quick %t: violation %d is new: %t", isQuick, i, isNew)
 			}
 			if entry != nil {
-				entry.Reproduced = report.Reproduced{Failed: 1, Runs: 1}
+				entry.Sighting, entry.Reproduced = seen.Sighting, report.Reproduced{Failed: 1, Runs: 1}
 				f.allFindings = append(f.allFindings, &finding{property: properties.NoLostEvent, faultedRoles: faultedRoles(failed.Scenario), isReplayDone: true, isShrinkingDone: true, reportEntry: entry})
 			}
 		}

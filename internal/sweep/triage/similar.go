@@ -69,9 +69,21 @@ func keyInRoute(route, key string) string {
 	return key + " in " + route
 }
 
-// findingsOf returns the findings of a property in one route. The caller holds the lock.
+// HasProvenDualWrite reports whether a replay has confirmed that the route commits and sends without an outbox row.
+func (f *Findings) HasProvenDualWrite(route string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.ContainsFunc(f.allFindings, func(x *finding) bool {
+		return x.reportEntry.Route == route && x.reportEntry.Reproduced.Failed > 0 && report.IsDualWrite(x.reportEntry.Sighting)
+	})
+}
+
+// findingsOf returns the findings of a property in one route, and in a quick run those in a relay too. The caller holds the lock.
 func (f *Findings) findingsOf(property, route string) []*finding {
-	return lists.Keep(f.allFindings, func(x *finding) bool { return x.property == property && x.reportEntry.Route == route })
+	return lists.Keep(f.allFindings, func(x *finding) bool {
+		isShared := f.IsQuick && report.IsInRelay(x.reportEntry.Sighting)
+		return x.property == property && (x.reportEntry.Route == route || isShared)
+	})
 }
 
 // findViolationBySingleFault returns a known violation of the property that one of the scenario's faults reproduces on its
