@@ -63,6 +63,8 @@ type explorer struct {
 	stuckCount int
 	// areEffectsUnsteady means that a new order has not had the effects of the first ones, so that they are no longer waited for.
 	areEffectsUnsteady bool
+	// needsHeldEvents means that the current request has had its effect only while the events waited.
+	needsHeldEvents bool
 }
 
 // exploreOperations finds out after which operation each later request works, and what shows its commit.
@@ -87,7 +89,7 @@ func (w *watcher) exploreOperations(ctx context.Context, watched infer.Seen) (*e
 		return x, x.watchListed(ctx)
 	}
 	for i, given := range w.laterRequests {
-		overtakenCount := len(w.overtaken)
+		x.needsHeldEvents = false
 		whyNot, err := x.explore(ctx, given, i)
 		if refusal, ok := errors.AsType[*earlierRefusal](err); ok {
 			whyNot, err = refusal.Error(), nil
@@ -95,7 +97,7 @@ func (w *watcher) exploreOperations(ctx context.Context, watched infer.Seen) (*e
 		if err != nil {
 			return nil, err
 		}
-		if whyNot != "" && len(w.overtaken) > overtakenCount { // no events are held back for a route
+		if whyNot != "" && x.needsHeldEvents { // no events are held back for a route
 			w.found.Operations.leaveOut(given.Request, whyNot)
 		} else if whyNot != "" {
 			x.addLeftover(given, whyNot)

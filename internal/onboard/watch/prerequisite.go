@@ -53,6 +53,7 @@ func (x *explorer) tryLastState(ctx context.Context, o *operation, furthest atte
 	}
 	result, err := x.tryWhileEventsWait(ctx, o)
 	if result.kind > furthest.kind {
+		x.needsHeldEvents = result.kind > refused
 		return result.why, err
 	}
 	return furthest.why, err

@@ -67,6 +67,9 @@ def change(db, order, action, body):
     if action == "POST /like":
         db.run("UPDATE orders SET likes = likes + 1 WHERE id = %s", order)
         return {}
+    if action == "POST /remind":
+        db.run("INSERT INTO outbox (payload) VALUES (%s)", json.dumps({"type": "Reminded", "order": order}))
+        return {}
     if action == "POST /archive":
         db.run("UPDATE orders SET archived_at = now() WHERE id = %s", order)
         return announce(db, order, "OrderArchived")
@@ -89,6 +92,10 @@ def handle(db, method, path, body, token):
         return {"token": db.run("SELECT token FROM users WHERE name = %s", body["name"])[0][0]}
     if not db.run("SELECT 1 FROM users WHERE 'Bearer ' || token = %s", token):
         raise Refusal(401)
+    if path == "/guests":
+        guest = int(db.run("INSERT INTO users (name) VALUES (%s) RETURNING id", body["name"])[0][0])
+        db.run("INSERT INTO outbox (payload) VALUES (%s)", json.dumps({"type": "GuestAdded", "guest": guest}))
+        return {}
     if path == "/carts":
         return {"id": int(db.run("INSERT INTO carts DEFAULT VALUES RETURNING id")[0][0])}
     if path in ("/orders", "/orders/import"):
