@@ -37,7 +37,7 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 	if len(decides) > 0 && len(d.candidates()) == 0 {
 		return nil, fmt.Errorf("it no longer commits %s, so correct its key decides", decides[0])
 	}
-	events := r.addOutputs(l.ownEvents(d.writes), d.writes)
+	events := r.addOutputs(l.ownEvents(d.writes), l.Commits)
 	rows := d.outboxRowsOf(events, l.Calls[0]) // the candidates depend on all of these
 	var firsts []write
 	isCounted := true
@@ -82,14 +82,18 @@ func (l Lesson) ownChanges() (changes []Change) {
 }
 
 // addOutputs adds an output for each type, and returns the events without their duplicates.
-func (r *Route) addOutputs(events []event, writes []write) []event {
+func (r *Route) addOutputs(events []event, commits []Commit) []event {
+	var rows []outboxrow.Change
+	for _, c := range commits { // the later steps of a saga store the ids of their own messages
+		rows = append(rows, c.Changes...)
+	}
 	isStored, isSeen, tableByNumber := map[string]bool{}, map[string]bool{}, map[string]string{}
-	for _, w := range writes {
-		for _, value := range append(keysOf(w.Change), valuesOf(w.Change)...) {
+	for _, row := range rows {
+		for _, value := range append(keysOf(row), valuesOf(row)...) {
 			isStored[value] = true
 		}
-		for _, key := range lists.Keep(keysOf(w.Change), func(key string) bool { return strings.Trim(key, "0123456789") == "" }) {
-			tableByNumber[key] = w.Table
+		for _, key := range lists.Keep(keysOf(row), func(key string) bool { return strings.Trim(key, "0123456789") == "" }) {
+			tableByNumber[key] = row.Table
 		}
 	}
 	return lists.Keep(events, func(e event) bool {

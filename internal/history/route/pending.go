@@ -3,7 +3,6 @@ package route
 import (
 	"slices"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
@@ -54,18 +53,4 @@ func (r *Route) countPending(commits []Commit) (count int64) {
 		}
 	}
 	return count
-}
-
-// learnUnstored finds the outputs that have no row, and after which the app marks nothing and moves no cursor.
-func (r *Route) learnUnstored(l Lesson, events []event, rows []*write) {
-	mayBeMark := func(row outboxrow.Change) bool { return !row.Adds() && !l.Background.Changes[changeOf(row)] }
-	for i, e := range events {
-		isSettled := slices.ContainsFunc(l.Commits, func(c Commit) bool {
-			return c.At > min(e.At, l.Calls[0].AnsweredAt) && c.mayBeOfApp() && slices.ContainsFunc(c.Changes, mayBeMark)
-		})
-		followsDelivery := slices.ContainsFunc(l.Delivered, func(m Message) bool { return m.Program == e.Program && m.At < e.At })
-		if isOfApp := e.Program == faults.App && !followsDelivery; isOfApp && rows[i] == nil && !isSettled {
-			r.Unstored = appendOnce(r.Unstored, e.eventType)
-		}
-	}
 }

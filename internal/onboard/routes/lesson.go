@@ -67,6 +67,9 @@ func (p *playback) tryLesson(ctx context.Context, job sweep.RequestObserver, s s
 		if err := awaitRest(ctx, o, b); err != nil {
 			return err
 		}
+		if err := o.DB.SeparateSequences(ctx); err != nil { // so a number names one row, in the trials too
+			return err
+		}
 		if l.stateAtRest, err = o.SaveState(ctx); err != nil {
 			return err
 		}
@@ -96,7 +99,7 @@ func describeTargetError(ctx context.Context, err error) string {
 // send returns what follows from so many calls with the request.
 func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.Request, count int) (seen route.Lesson, err error) {
 	seen = route.Lesson{EarlierRows: l.earlierRows, Background: l.Background}
-	if err := errors.Join(o.Instances.UsePlace(append(slices.Clip(l.session), request)), o.DB.SeparateSequences(ctx)); err != nil {
+	if err := o.Instances.UsePlace(append(slices.Clip(l.session), request)); err != nil {
 		return seen, err
 	}
 	before, stopSpacing := o.ReadRows(ctx, l.oldRows), o.SpaceDeliveries(ctx)
