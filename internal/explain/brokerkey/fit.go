@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
@@ -74,7 +75,7 @@ func (f *fitter) fitTopics(d brokers.Descriptor) {
 		if !slices.Contains(listed, u.Name) && d.CheckTopic(u.Name) == nil {
 			// Kafka creates a topic for a producer, so a consumer may only have asked too early.
 			f.explainMissing(u, !d.HasConsumerGroups || !published.has(u.Name))
-			f.Broker.Topics = appendNew(f.Broker.Topics, u.Name)
+			f.Broker.Topics = lists.AppendNew(f.Broker.Topics, u.Name)
 		}
 	}
 	// A Kafka client that creates an existing topic gets an error, so such a topic is read and not created.
@@ -133,7 +134,7 @@ func (f *fitter) fitExchanges() {
 		case u.Kind == frame.Exchange && slices.Contains(b.Topics, u.Name):
 			b.Topics[slices.Index(b.Topics, u.Name)] += "*"
 		case u.Kind == frame.Exchange && len(listed) == 0 && u.Name == brokers.DefaultExchange:
-			b.Topics = appendNew(b.Topics, "*")
+			b.Topics = lists.AppendNew(b.Topics, "*")
 		default:
 			continue // two of the target's own declarations disagree
 		}
@@ -143,7 +144,7 @@ func (f *fitter) fitExchanges() {
 	for _, u := range f.uses.missing().where(func(u Use) bool { return brokers.CheckAMQPName(u.Name) == nil }) {
 		switch {
 		case u.Kind == frame.Exchange && !slices.Contains(listed, u.Name):
-			b.Topics = appendNew(b.Topics, u.Name)
+			b.Topics = lists.AppendNew(b.Topics, u.Name)
 		case u.Kind == frame.Queue && !isListedQueue(u.Name):
 			consumerNeedsQueue = consumerNeedsQueue || u.Role == faults.Consumer
 			f.addQueue(u.Name)
@@ -157,7 +158,7 @@ func (f *fitter) fitExchanges() {
 		return name == brokers.DefaultExchange && !f.uses.with(frame.Declared).has(name)
 	}
 	if len(listed) == 0 && len(b.Topics) > 0 && f.uses.with(frame.Published).has(brokers.DefaultExchange) && isCreatedByHarness(brokers.DefaultExchange) {
-		b.Topics = appendNew(b.Topics, brokers.DefaultExchange)
+		b.Topics = lists.AppendNew(b.Topics, brokers.DefaultExchange)
 	}
 	if declared := f.uses.with(frame.Declared).ofKind(frame.Exchange); consumerNeedsQueue && len(b.Topics) == 0 && len(declared) > 0 {
 		b.Topics = []string{declared[0].Name + "*"}
@@ -173,13 +174,6 @@ func (f *fitter) addQueue(name string) {
 	}
 	f.Broker.QueuesAs = maps.Clone(f.Broker.QueuesAs)
 	f.Broker.QueuesAs[name] = manifest.Queue{}
-}
-
-func appendNew(list []string, name string) []string {
-	if slices.Contains(list, name) {
-		return list
-	}
-	return append(list, name)
 }
 
 func quoteAll(names []string) string {

@@ -96,9 +96,9 @@ func (p Pass) changesOfReads() map[Change]bool {
 	var reads []string
 	readsByChange, isUsual := map[Change][]string{}, map[Change]bool{}
 	for _, r := range lists.Keep(p.Requests, func(r PlayedRequest) bool { return r.IsRead }) {
-		reads = appendOnce(reads, r.Name)
+		reads = lists.AppendNew(reads, r.Name)
 		for _, row := range p.rowsOf(r.Call) {
-			readsByChange[changeOf(row)] = appendOnce(readsByChange[changeOf(row)], r.Name)
+			readsByChange[changeOf(row)] = lists.AppendNew(readsByChange[changeOf(row)], r.Name)
 		}
 	}
 	for change, names := range readsByChange {
@@ -157,7 +157,7 @@ func (b Background) FootprintOf(call Call, a Activity) string {
 	var parts []string
 	for _, row := range a.rowsOf(call) {
 		if isMark := !row.Adds() && isNamedAsOutbox(row); !isMark && !b.Changes[changeOf(row)] {
-			parts = appendOnce(parts, changeOf(row).String()+" "+statesOf(row)+typesOf(row))
+			parts = lists.AppendNew(parts, changeOf(row).String()+" "+statesOf(row)+typesOf(row))
 		}
 	}
 	if len(parts) == 0 && slices.ContainsFunc(a.Sent, func(m Message) bool { return m.Program == faults.App && call.isOpenAt(m.At) }) {

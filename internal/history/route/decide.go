@@ -174,7 +174,7 @@ func likeliestIn(commit []write, e event) write {
 func (r *Route) NewStates() (states []string) {
 	for _, o := range r.Outputs {
 		for _, d := range lists.Keep(o.Due, func(d Decision) bool { return d.Kind == outboxrow.Update }) {
-			states = appendOnce(states, d.States)
+			states = lists.AppendNew(states, d.States)
 		}
 	}
 	return states

@@ -24,14 +24,14 @@ func (r *Route) learnEffects(l Lesson) {
 	}
 	for _, program := range slices.Sorted(maps.Keys(deliveries)) {
 		if program.Base() != faults.Consumer {
-			r.LeftOut = appendOnce(r.LeftOut, fmt.Sprintf("the rows that the %s commits for the messages that it takes itself", program))
+			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the rows that the %s commits for the messages that it takes itself", program))
 			continue
 		}
 		record := footprint.Record{Deliveries: deliveries[program], Commits: l.commitsFor(program), Calls: l.CallsByProgram[program], MachineNames: l.Background.MachineNames}
 		if learned := footprint.IgnoreLogs(footprint.Learn(record), record); len(learned) > 0 {
 			r.Effects[program] = learned
 		} else {
-			r.LeftOut = appendOnce(r.LeftOut, fmt.Sprintf("the work of %s, which showed no effect that can be counted", program))
+			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the work of %s, which showed no effect that can be counted", program))
 		}
 	}
 }

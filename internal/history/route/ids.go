@@ -22,7 +22,7 @@ func (r *Route) useStoredIDs(events []event, rows []*write) {
 		if row := rows[i]; row != nil && countByRow[row.position] == 1 {
 			rule = e.ruleWithOwnKeyOf(row.Change, events)
 		}
-		rulesByType[e.eventType] = appendOnce(rulesByType[e.eventType], rule)
+		rulesByType[e.eventType] = lists.AppendNew(rulesByType[e.eventType], rule)
 	}
 	for i, o := range r.Outputs {
 		if rules := rulesByType[o.Type]; len(rules) == 1 && rules[0] != "" && len(r.Outbox) == 1 {

@@ -74,7 +74,7 @@ func (l Lesson) ownChanges() (changes []Change) {
 	for _, c := range l.Commits {
 		for _, row := range c.Changes {
 			if !l.Background.Changes[changeOf(row)] {
-				changes = appendOnce(changes, changeOf(row))
+				changes = lists.AppendNew(changes, changeOf(row))
 			}
 		}
 	}
@@ -160,7 +160,7 @@ func (r *Route) addDecision(d *decider, e event, row *write, call Call, earlier 
 		o.Due = append(o.Due, Decision{})
 		return nil
 	case mayBeLookup && due.at > e.At:
-		r.LeftOut = appendOnce(r.LeftOut, "the call "+e.eventType+" before its commit, which may be a lookup or a charge")
+		r.LeftOut = lists.AppendNew(r.LeftOut, "the call "+e.eventType+" before its commit, which may be a lookup or a charge")
 		return nil
 	}
 	decision, isEarly := d.decisionAt(due), first.at > releasedAt

@@ -15,7 +15,7 @@ func (r *Route) Owe(listed []string) {
 	}
 	for _, line := range r.Entry().Owes {
 		if !slices.Contains(listed, line) {
-			r.LeftOut = appendOnce(r.LeftOut, line+", which its key owes does not list")
+			r.LeftOut = lists.AppendNew(r.LeftOut, line+", which its key owes does not list")
 		}
 	}
 	seen := *r

@@ -49,7 +49,7 @@ func (d *decider) outboxRowOf(e event) *write {
 			lists.TrueFirst(isNamedAsOutbox(a.Change), isNamedAsOutbox(b.Change)), fit[b.position]-fit[a.position],
 			lists.TrueFirst(!d.isTaken[a.position], !d.isTaken[b.position]), b.position-a.position)
 	})
-	d.isTaken[best.position], d.outbox = true, appendOnce(d.outbox, best.Table)
+	d.isTaken[best.position], d.outbox = true, lists.AppendNew(d.outbox, best.Table)
 	return &best
 }
 

@@ -97,9 +97,9 @@ func namesIn(e event, commits []Commit) []Name {
 		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return row.Adds() }) {
 			for _, n := range e.namesOf(row) {
 				if slices.Contains(row.Definition.Key, n.Column) {
-					keys = appendOnce(keys, n)
+					keys = lists.AppendNew(keys, n)
 				} else {
-					others = appendOnce(others, n)
+					others = lists.AppendNew(others, n)
 				}
 			}
 		}
@@ -124,7 +124,7 @@ func (r *Route) givesEachCall(count int, events []event, l Lesson) bool {
 	callByName, idsByCall := a.CallByName, map[string][]string{}
 	for _, e := range events {
 		fields, _ := r.read(e, "")
-		idsByCall[callByName[fields.Order]] = appendOnce(idsByCall[callByName[fields.Order]], fields.ID)
+		idsByCall[callByName[fields.Order]] = lists.AppendNew(idsByCall[callByName[fields.Order]], fields.ID)
 	}
 	// A relay that stops after some events has a bug, and only a repeated route can show it.
 	hasStalled := r.CountsPending && a.Pending > 0 && len(idsByCall) > 1

@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -117,14 +118,14 @@ func (r *Route) Entry() (entry manifest.Route) {
 	for _, o := range r.Outputs {
 		for _, d := range o.Due {
 			if d.Rows > 0 {
-				entry.Decides = appendOnce(entry.Decides, d.Change.String())
+				entry.Decides = lists.AppendNew(entry.Decides, d.Change.String())
 			}
 		}
 		entry.Owes = append(entry.Owes, o.Type)
 		for _, program := range slices.Sorted(maps.Keys(r.Effects)) {
 			for _, e := range r.Effects[program][o.Type] {
 				if e.Verb != manifest.Ignore {
-					entry.Owes = appendOnce(entry.Owes, manifest.Owed{Type: o.Type, Program: program, Effect: e}.String())
+					entry.Owes = lists.AppendNew(entry.Owes, manifest.Owed{Type: o.Type, Program: program, Effect: e}.String())
 				}
 			}
 		}
@@ -142,19 +143,12 @@ func (r *Route) CanFail() bool {
 func (r *Route) Relay() string {
 	var ways []string
 	for _, o := range r.Outputs {
-		ways = appendOnce(ways, string(o.Sender)+">"+o.Destination)
+		ways = lists.AppendNew(ways, string(o.Sender)+">"+o.Destination)
 	}
 	for program := range r.Effects {
 		ways = append(ways, string(program))
 	}
 	return strings.Join(slices.Sorted(slices.Values(append(ways, r.Outbox...))), " ")
-}
-
-func appendOnce[T comparable](list []T, value T) []T {
-	if slices.Contains(list, value) {
-		return list
-	}
-	return append(list, value)
 }
 
 // HasRelay reports whether anything but the request itself works on the outputs.

@@ -75,7 +75,7 @@ func keysAndReferencesOf(row outboxrow.Change) []string {
 	names := keysOf(row)
 	for _, c := range row.Row {
 		if c.Value != "" && referenceColumnPattern.MatchName(c.Name) {
-			names = appendOnce(names, c.Value)
+			names = lists.AppendNew(names, c.Value)
 		}
 	}
 	return names

@@ -1,6 +1,8 @@
 // Package lists has the operations on slices that several layers need, and that the standard library lacks.
 package lists
 
+import "slices"
+
 // Keep returns a new list of the elements that match. It is nil only if the given list is.
 func Keep[L ~[]T, T any](list L, matches func(T) bool) L {
 	kept := list[:0:0]
@@ -21,4 +23,12 @@ func TrueFirst(a, b bool) int {
 		return -1
 	}
 	return 1
+}
+
+// AppendNew appends the value unless the list has it.
+func AppendNew[L ~[]T, T comparable](list L, value T) L {
+	if slices.Contains(list, value) {
+		return list
+	}
+	return append(list, value)
 }

@@ -12,7 +12,7 @@ func (r *Reader) RecordControlBeforeOrders(ctx context.Context, orders []string)
 	if r.Names != nil { // only an answer or a commit can give a row the name of an order
 		return
 	}
-	rows, err := r.queryCommittedRows(ctx)
+	rows, err := r.source().committed(ctx)
 	if err != nil { // the app may still have to create the table, and each later reading reports a bad query
 		return
 	}

@@ -237,7 +237,7 @@ func (r *Reader) readAllLedgers(ctx context.Context) error {
 		return err
 	}
 	// The state comes after the backlog, so that it includes what the consumers did with each message that has left it.
-	for _, read := range []func(context.Context) error{r.prepareReadingOfRoute, r.readCommittedOrders, r.readGivenUpOrders, r.readEvents, r.readAppliedEffects, r.readBacklog, r.readState} {
+	for _, read := range []func(context.Context) error{r.source().beginReading, r.readCommittedOrders, r.readGivenUpOrders, r.readEvents, r.readAppliedEffects, r.readBacklog, r.readState} {
 		if err := read(ctx); err != nil {
 			return err
 		}
@@ -268,7 +268,7 @@ func (r *Reader) readCommittedOrders(ctx context.Context) error {
 // CommittedRows runs the manifest's `committed` query. In the result, each order of the trial is identified by its
 // token, such as "o1".
 func (r *Reader) CommittedRows(ctx context.Context) (Rows, error) {
-	rows, err := r.queryCommittedRows(ctx)
+	rows, err := r.source().committed(ctx)
 	if err == nil && r.Names != nil {
 		rows, err = r.nameRows(ctx, rows)
 	}
@@ -276,33 +276,6 @@ func (r *Reader) CommittedRows(ctx context.Context) (Rows, error) {
 		return rows, err
 	}
 	return r.addOperationRows(ctx, rows)
-}
-
-func (r *Reader) queryCommittedRows(ctx context.Context) (Rows, error) {
-	if r.isOfRoute() {
-		return r.committedCallsOfRoute(ctx)
-	}
-	rows, err := r.queryOrders(ctx, r.CommittedQuery)
-	for _, sql := range r.Operations.creationQueries() {
-		more, moreErr := r.queryOrders(ctx, sql)
-		rows, err = append(rows, slices.DeleteFunc(more, func(row properties.Row) bool { return rows.HasOrder(row.Order) })...), cmp.Or(err, moreErr)
-	}
-	return rows, err
-}
-
-func (r *Reader) queryOrders(ctx context.Context, sql string) (Rows, error) {
-	q := query{target.StageCommitted, sql, 1, 2, "the order's token and optionally the row's own id"}
-	rows, err := r.rowCache.read(ctx, r.OldRows.Hide(r.DB), q, func(values []any) (row properties.Row, err error) {
-		token, err := r.orders.findOrderToken(database.Text(values[0]))
-		if err != nil {
-			return row, &target.TargetError{Stage: target.StageCommitted, What: "the first column of the committed query: " + err.Error()}
-		}
-		if row.Order = cmp.Or(token, database.Text(values[0])); len(values) == 2 {
-			row.ID = database.Text(values[1])
-		}
-		return row, nil
-	})
-	return r.setup.withoutRows(sql, rows), err
 }
 
 func (r *Reader) readBrokerLog(ctx context.Context) error {
@@ -376,42 +349,6 @@ func (r *Reader) readAppliedEffects(ctx context.Context) error {
 	logged, logErr := r.countFootprints(ctx)
 	r.LastSnapshot.AppliedEffects = append(r.setup.withoutEffects(effects, r.LastSnapshot.BrokerLog), logged...)
 	return r.Notes.CollectErrorInDryRun(cmp.Or(err, logErr))
-}
-
-// CountsPending reports whether the pending query says something about the trial's events. It does not while it counts old rows:
-// one of them may leave at any time, and a new one would then go unnoticed.
-func (r *Reader) CountsPending() bool {
-	if r.isOfRoute() {
-		return r.Commits.Route.Route.CountsPending
-	}
-	return r.PendingQuery != "" && (r.StuckCount == 0 || r.IsBeforeHistory)
-}
-
-// PendingCount runs the manifest's `pending` query. The result is nil unless [Reader.CountsPending], or the final
-// reading finds more rows than can be old ones.
-func (r *Reader) PendingCount(ctx context.Context) (*int64, error) {
-	if r.isOfRoute() && r.CountsPending() {
-		return new(r.Commits.Route.pending.Load()), nil
-	}
-	if r.PendingQuery == "" || !r.CountsPending() && !r.isFinalReading() {
-		return nil, nil
-	}
-	db := r.DB
-	if !r.IsBeforeHistory && r.StuckCount == 0 {
-		db = r.OldRows.Hide(db)
-	}
-	value, err := database.QueryValue(ctx, db, r.PendingQuery)
-	if err != nil {
-		return nil, r.Notes.CollectErrorInDryRun(&target.TargetError{Stage: target.StagePending, What: "the pending query fails: " + err.Error(), Mend: "correct the key pending, so that its query returns one number"})
-	}
-	n, ok := database.Count(value)
-	if !ok {
-		return nil, r.Notes.CollectErrorInDryRun(&target.TargetError{Stage: target.StagePending, What: fmt.Sprintf("the pending query returns %v, not a number", value)})
-	}
-	if n <= r.StuckCount && !r.CountsPending() {
-		return nil, nil
-	}
-	return new(max(0, n-r.StuckCount)), nil
 }
 
 func (r *Reader) readBacklog(ctx context.Context) error {

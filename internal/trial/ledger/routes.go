@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // This file fills the ledger of requests from the commit log, for a trial of a route.
@@ -137,8 +138,19 @@ func (c *CommitLog) attributeRowsOfRoute(ctx context.Context, decoded []database
 
 func (r *Reader) isOfRoute() bool { return r.Commits != nil && r.Commits.Route != nil }
 
-// committedCallsOfRoute takes the place of the committed query.
-func (r *Reader) committedCallsOfRoute(ctx context.Context) (rows Rows, _ error) {
+// routeSource is the [source] of a route.
+type routeSource struct{ *Reader }
+
+func (r routeSource) countsPending() bool { return r.Commits.Route.Route.CountsPending }
+
+func (r routeSource) pending(context.Context) (count *int64, _ error) {
+	if r.countsPending() {
+		count = new(r.Commits.Route.pending.Load())
+	}
+	return count, nil
+}
+
+func (r routeSource) committed(ctx context.Context) (rows Rows, _ error) {
 	l := r.Commits.Route
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -154,6 +166,9 @@ func (r *Reader) committedCallsOfRoute(ctx context.Context) (rows Rows, _ error)
 	for name, token := range l.attribution.CallByName {
 		r.orders.addName(name, token)
 	}
+	if r.isFinalReading() && l.Route.IsRepeated {
+		r.nameGhosts(l.attribution)
+	}
 	l.pending.Store(l.attribution.Pending)
 	rows, l.notDue = l.attribution.Ledger(CallsIn(r.Recorder.History()), l.hasOutput), map[string][]string{}
 	for _, row := range rows {
@@ -162,11 +177,25 @@ func (r *Reader) committedCallsOfRoute(ctx context.Context) (rows Rows, _ error)
 	return rows, nil
 }
 
-// prepareReadingOfRoute makes the log show each commit that the server has answered. Unlike a query, it may lag behind.
-func (r *Reader) prepareReadingOfRoute(ctx context.Context) error {
-	if !r.isOfRoute() {
-		return nil
+// nameGhosts gives an event that names no committed row to the call during which the app has sent it, if that never committed.
+func (r routeSource) nameGhosts(a *route.Attribution) {
+	lastByInstance, isCall := map[string]string{}, map[string]bool{}
+	for _, e := range r.Recorder.History() {
+		if e.Call != nil {
+			lastByInstance[e.Call.Instance], isCall[e.Call.Order] = e.Call.Order, true
+		}
+		if e.Wire == nil || label.KindOf(e.Wire.Label) != label.KindPublish {
+			continue
+		}
+		name, token := e.Wire.Order, lastByInstance[history.InstanceOf(e.Wire.Link)]
+		if isUnknown := name != "" && !isCall[r.OrderToken(name)]; isUnknown && token != "" && !a.IsCommitted(token) {
+			r.orders.addName(name, token)
+		}
 	}
+}
+
+// beginReading makes the log show each commit that the server has answered. Unlike a query, it may lag behind.
+func (r routeSource) beginReading(ctx context.Context) error {
 	l := r.Commits.Route
 	l.mu.Lock()
 	defer l.mu.Unlock()
