@@ -9,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -26,8 +27,8 @@ type operation struct {
 	while manifest.EventState
 	// neededBy is set if after is only what the named operation needs besides this one.
 	neededBy string
-	// table is the value of the key changes.
-	table string
+	// changes is the value of that key.
+	changes string
 	// given is zero for place, and for an operation of a manifest.
 	given GivenRequest
 	// sample has the answers to the requests for one order.
@@ -103,7 +104,32 @@ func (w *watcher) exploreOperations(ctx context.Context, watched infer.Seen) (*e
 			x.addLeftover(given, whyNot)
 		}
 	}
-	return x, nil
+	return x, x.chooseChanges(ctx)
+}
+
+// chooseChanges completes the key changes. Two operations that reach one state get the same value, so that a run takes the
+// loser of their race for a repeat, and not its event for a ghost.
+func (x *explorer) chooseChanges(ctx context.Context) error {
+	study, err := x.study(ctx)
+	if err != nil {
+		return err
+	}
+	changing := lists.Keep(x.operations, func(o *operation) bool { return o.after != nil })
+	for _, o := range changing {
+		if _, given := x.Target.Operations[o.name].Query(); given != "" {
+			continue
+		}
+		var others []string
+		for _, other := range lists.Keep(changing, func(other *operation) bool { return other != o }) {
+			if others = append(others, other.name); other.after == o.after {
+				o.changes = cmp.Or(study.SharedState(o.name, other.name), o.changes)
+			}
+		}
+		if o.changes == "" {
+			o.changes = study.ChangesOf(o.name, others)
+		}
+	}
+	return nil
 }
 
 // earlierRefusal is the error of an operation that has worked before, and does not work on one more order.

@@ -36,16 +36,7 @@ func (x *explorer) watchListed(ctx context.Context) error {
 			return err
 		}
 	}
-	study, err := x.study(ctx)
-	if err != nil {
-		return err
-	}
-	for _, o := range x.operations[1:] {
-		if _, given := m.Operations[o.name].Query(); o.after != nil && given == "" {
-			o.table = study.ChangedTable(o.name)
-		}
-	}
-	return nil
+	return x.chooseChanges(ctx)
 }
 
 // sendOperation is [watcher.send] for an operation, which the trial knows by its name if the manifest lists it.

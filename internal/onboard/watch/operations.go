@@ -114,7 +114,7 @@ func (x *explorer) listOperations() {
 	for _, o := range x.operations {
 		found := Operation{Name: o.name, Operation: manifest.Operation{Events: o.events.Types, While: o.while}}
 		if o.name != manifest.OperationPlace {
-			found.afterWhy, found.Changes = o.describeAfter(), o.table
+			found.afterWhy, found.Changes = o.describeAfter(), o.changes
 			if o.after == nil {
 				found.After = manifest.AfterNone
 			} else if o.after.name != manifest.OperationPlace {

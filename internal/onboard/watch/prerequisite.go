@@ -193,13 +193,13 @@ func (x *explorer) judgeAttempt(ctx context.Context, o *operation, orders []*tra
 	}
 	setOperation(orders, o.name)
 	added := study.AddedOrders(&orders[0].Timeline)
-	o.table = study.ChangedTable(o.name)
+	o.changes = study.ChangedTable(o.name)
 	switch newName := study.OverwrittenName(&orders[0].Timeline); {
 	case orders[0].ID != "" && slices.ContainsFunc(added, func(name string) bool { return name != orders[0].ID }):
 		result = attemptResult{kind: addedOrder, why: "it needs one order and creates another, which a manifest cannot express"}
 	case newName != "" && isInRequest(newName, *o.last()):
 		result = attemptResult{lostName, "it overwrites the order's token; put {{.Order}} into the field that it changes", newName}
-	case o.table == "":
+	case o.changes == "":
 		result = attemptResult{kind: changedNothing, why: "no single commit before its answer changed a row of the order, except perhaps in the outbox"}
 	default:
 		o.orders, o.sample, o.addsRowToOrders = orders, orders[0].exchanges[len(orders[0].exchanges)-len(o.requests):], len(added) > 0

@@ -31,7 +31,8 @@ type Operation struct {
 	// returns it once less. Only one of the two is set.
 	Committed string `yaml:"committed,omitempty"`
 	Gone      string `yaml:"gone,omitempty"`
-	// Changes takes the place of both queries. It names a table in which the operation's own request changes a row.
+	// Changes takes the place of both queries. It names a table in which the operation's own request changes a row,
+	// or one change, such as "set orders.status = paid by ref".
 	Changes string `yaml:"changes,omitempty"`
 	// Events has the type of each event that the operation must cause. If it is nil, a fault-free trial shows the types.
 	// If it is empty and not nil, the operation has no event by design.
@@ -155,11 +156,11 @@ func checkAfter(m Manifest, name string, f *problemList) bool {
 }
 
 func checkOperationQuery(o Operation, key string, f *problemList) {
-	switch {
+	switch change, _ := ParseRowChange(o.Changes); {
 	case o.Changes != "" && (o.Committed+o.Gone != "" || o.CreatesOrder()):
 		f.add(key+".changes", "changes takes the place of committed and gone, for an operation on an order that exists; leave it out, or the other key")
-	case strings.ContainsAny(o.Changes, " .\t\n"):
-		f.add(key+".changes", "%q is not the name of a table; write it without its schema, such as orders", o.Changes)
+	case strings.ContainsAny(change.Table, " .\t\n"):
+		f.add(key+".changes", "%q is not the name of a table; write it without its schema, such as orders, or a change such as set orders.status = paid by ref", o.Changes)
 	case o.Changes != "":
 	case o.Committed != "" && o.Gone != "":
 		f.add(key+".gone", "committed and gone are set; keep committed if the operation adds the order to the query's result, and gone if it removes the order")

@@ -12,8 +12,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
 // This file decides which call a changed row belongs to. A row names only its order, or nothing at all.
@@ -152,24 +150,4 @@ func (c *CommitLog) rowsByCall(ctx context.Context) (map[string][]outboxrow.Chan
 		}
 	}
 	return rows, err
-}
-
-// countCallsThatChanged returns for each order how many calls of an operation have changed a row of the table.
-func (c *CommitLog) countCallsThatChanged(ctx context.Context, operation, table string) (map[string]int, error) {
-	if err := c.Err(); err != nil {
-		return nil, &target.TargetError{Stage: target.StageCommitted, What: fmt.Sprintf("%s.changes needs the database's log, but %v", manifest.OperationKey(operation), err), Mend: "write committed in its place, or leave out the server's URL"}
-	}
-	names, err := c.namesInLog(ctx, table)
-	if err != nil {
-		return nil, err
-	}
-	rowsByCall, err := c.rowsByCall(ctx)
-	counts := map[string]int{}
-	for token, rows := range rowsByCall {
-		hasChanged := slices.ContainsFunc(rows, func(row outboxrow.Change) bool { return slices.Contains(names, row.Table) && !row.IsSame })
-		if name, order := manifest.SplitToken(token); name == operation && hasChanged {
-			counts[order]++
-		}
-	}
-	return counts, err
 }

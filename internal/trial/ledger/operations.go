@@ -85,7 +85,8 @@ func (o *Operations) add(token, name, order string) *operationCall {
 	c.Name, c.Order, c.Events, c.AreEventsUnlisted = name, order, defined.Events, defined.Events == nil
 	c.Overtakes = defined.While != ""
 	_, query := defined.Query()
-	if c.Query = cmp.Or(query, o.manifest.Committed); defined.Changes != "" {
+	_, isOneChange := manifest.ParseRowChange(defined.Changes)
+	if c.Query = cmp.Or(query, o.manifest.Committed); defined.Changes != "" && !isOneChange {
 		c.Query += fmt.Sprintf(" (%d)", slices.Index(o.manifest.OperationNames(), name)) // the same text would mean the same change
 	}
 	learned, isLearned := o.learned.EventsByOperation[name]
@@ -337,8 +338,8 @@ func (r *Reader) countOrders(ctx context.Context, calls []*operationCall) (map[s
 		if countsByQuery[c.Query] != nil {
 			continue
 		}
-		if table := r.Operations.manifest.Operations[c.Name].Changes; table != "" {
-			counts, err := r.Commits.countCallsThatChanged(ctx, c.Name, table)
+		if changes := r.Operations.manifest.Operations[c.Name].Changes; changes != "" {
+			counts, err := r.countInLog(ctx, c.Name, changes)
 			if countsByQuery[c.Query] = counts; err != nil {
 				return nil, err
 			}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -58,6 +59,22 @@ func TestAChangeOfABusinessRowIsNoEventBesideAnOutbox(t *testing.T) {
 		row := outboxrow.Change{Summary: history.Changed{Table: c.table, Kind: c.kind}}
 		if got := o.mayBeOutboxRow(o.add("void(o1)", "void", "o1"), row); got != c.want {
 			t.Errorf("%s %s with the outbox %q: got %t", c.kind, c.table, c.outbox, got)
+		}
+	}
+}
+
+func TestOneChangeIsCountedForTheOrderOfItsRow(t *testing.T) {
+	row := func(kind, text string) outboxrow.Change { return outboxrow.NewChange(kind, "bills", "bills", text) }
+	rows := []outboxrow.Change{
+		row(outboxrow.Insert, "id[integer]:1 ref[text]:'o1' state[text]:null"), row(outboxrow.Insert, "id[integer]:2 ref[text]:'o2' state[text]:'paying'"),
+		row(outboxrow.Update, "id[integer]:1 state[text]:'paid'"), row(outboxrow.Update, "id[integer]:1 state[text]:'paid'"), row(outboxrow.Delete, "id[integer]:2"),
+	}
+	for text, want := range map[string]string{
+		"insert bills by ref": "o1 o2", "delete bills by ref": "o2", "set bills.state by ref": "o2 o1", "set bills.state = paid by ref": "o1", "set bills.state = void by ref": "",
+	} {
+		change, _ := manifest.ParseRowChange(text)
+		if got := strings.Join(namesInMatchingRows(change, rows, map[string][]string{"bills": {"id"}}), " "); got != want {
+			t.Errorf("%s: got %q, want %q", text, got, want)
 		}
 	}
 }

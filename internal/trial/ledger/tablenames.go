@@ -18,7 +18,8 @@ func (r *Reader) CheckTablesOfOperations(ctx context.Context, m manifest.Manifes
 		return nil
 	}
 	for _, operation := range m.OperationNames() {
-		table := m.Operations[operation].Changes
+		change, _ := manifest.ParseRowChange(m.Operations[operation].Changes)
+		table := change.Table
 		if table == "" {
 			continue
 		}

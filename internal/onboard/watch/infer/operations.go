@@ -26,10 +26,16 @@ func (st *Study) ChangedTable(operation string) string {
 		isContent := !all(changes, rowChange.isBookkeeping)
 		return []bool{isOwn && isContent, isOwn || !sideTablePattern.MatchString(t.Name), st.isWithEvent(changes[0]), isContent}
 	})
-	if !isFound {
+	if !isFound || st.isOnlyFirstStep(st.changesIn(table, runs[0])[0], operation) {
 		return ""
 	}
 	return table.BareName
+}
+
+// isOnlyFirstStep reports whether a change has no event, and a later commit reaches the operation's state.
+func (st *Study) isOnlyFirstStep(c rowChange, operation string) bool {
+	deciding, _ := st.decidingChange(operation, nil)
+	return !st.isWithEvent(c) && deciding.isState() && deciding.first.Transaction > c.Transaction
 }
 
 // changesIn returns what a request has changed in a table besides times, in the order of the commits.

@@ -92,6 +92,7 @@ func TestTheTableOfAnOperation(t *testing.T) {
 		"a later time":                         {[]string{"UPDATE orders ORDER seen_at[timestamp]:'FRESH'"}, ""},
 		"a state that passes before the event": {[]string{paying, paid, event}, ""},
 		"a state that passes after the event":  {[]string{paying, event, paid}, "orders"},
+		"a child row with a passing state":     {[]string{paying, payment, paid, event}, ""},
 		"a commit after the answer":            {[]string{"answer", paid}, ""},
 	} {
 		study, _ := play(t, scripted{name: manifest.OperationPlace, lines: []string{placeRow + " seen_at[timestamp]:'1'"}}, scripted{name: "pay", lines: c.lines})
@@ -141,5 +142,39 @@ func TestADualWriteOnATopicOfItsOwnIsAnEvent(t *testing.T) {
 		scripted{name: "pay", lines: []string{`publish paid {"event_id":"FRESH","order":"TOKEN"}`}})
 	if got := seen.Infer(false).When.Value; got != "topic != audit" {
 		t.Errorf("got the condition %q", got)
+	}
+}
+
+func TestTheChangeOfAListedOperation(t *testing.T) {
+	const event, payment = ",INSERT outbox id[bigint]:FRESH", "INSERT payments id[bigint]:CHILD order_id[bigint]:ROW"
+	const paying, paid, isPaid = "UPDATE orders ORDER status[text]:'paying'", "UPDATE orders ORDER status[text]:'paid'", "set orders.status = paid by ref"
+	for name, c := range map[string]struct {
+		lines []string
+		want  string
+	}{
+		"a passing state":        {[]string{paying, payment, paid, event}, isPaid},
+		"a late state":           {[]string{"answer", paid}, isPaid},
+		"a late child row":       {[]string{"answer", payment}, "insert payments by order_id"},
+		"a late deletion":        {[]string{"answer", "DELETE orders id[bigint]:ROW"}, "delete orders by ref"},
+		"a late time":            {[]string{"answer", "UPDATE orders ORDER paid_at[timestamp]:'FRESH'"}, "set orders.paid_at by ref"},
+		"a counter":              {[]string{"UPDATE orders ORDER likes[integer]:1"}, "orders"},
+		"a late row of no order": {[]string{"answer", "INSERT payments id[bigint]:FRESH"}, ""},
+	} {
+		study, _ := play(t, scripted{name: manifest.OperationPlace, lines: []string{placeRow}}, scripted{name: "pay", lines: c.lines})
+		if got := study.ChangesOf("pay", nil); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyOperationsThatReachOneStateShareAChange(t *testing.T) {
+	moveTo := func(name, status string) scripted {
+		return scripted{name: name, lines: []string{"UPDATE orders ORDER closed[boolean]:true status[text]:'" + status + "'"}}
+	}
+	study, _ := play(t, scripted{name: manifest.OperationPlace, lines: []string{placeRow}}, moveTo("cancel", "void"), moveTo("abandon", "void"), moveTo("pay", "paid"))
+	for other, want := range map[string]string{"abandon": "set orders.status = void by ref", "pay": ""} {
+		if got := study.SharedState("cancel", other); got != want {
+			t.Errorf("%s: got %q, want %q", other, got, want)
+		}
 	}
 }
