@@ -173,7 +173,7 @@ func (c *initCommand) run(cmd *cobra.Command, _ []string) (verdict properties.Ve
 }
 
 func (c *initCommand) startServersAndWatch(ctx context.Context, o harness.Options, path string) (verdict properties.Verdict, err error) {
-	if c.records || c.service.HasList() {
+	if c.records {
 		if err := c.openRecorder(); err != nil {
 			return "", err
 		}

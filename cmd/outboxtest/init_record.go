@@ -65,14 +65,20 @@ func (c *initCommand) openRecorder() (err error) {
 	return c.explainRecordError(err)
 }
 
-// recordAndWatch looks for an order only if the user has typed one. All other requests become routes.
-func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session, path string) (*watch.Findings, error) {
-	if c.recorder != nil {
+// recordAndWatch looks for an order only if the user has typed or described one, or if the requests give no route.
+func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session, path string) (watched *watch.Findings, err error) {
+	if c.records {
 		return c.recordRoutes(ctx, s, path)
 	}
-	watched, err := c.service.Watch(ctx, s)
-	if err != nil || !c.service.HasList() {
-		return watched, err
+	if !c.service.HasList() {
+		if watched, err = c.service.Watch(ctx, s); err != nil || !c.service.HasList() {
+			return watched, err
+		}
+	}
+	if c.service.NeedsOrder() {
+		if found, err := c.service.TryOrder(ctx, s); found != nil || err != nil {
+			return found, err
+		}
 	}
 	if err := c.openRecorder(); err != nil {
 		return nil, err
@@ -85,17 +91,26 @@ func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session, pa
 	return found, err
 }
 
-// recordRoutes returns findings with a failure unless the draft has got routes.
+// recordRoutes returns findings with a failure unless the draft has got routes or an order.
 func (c *initCommand) recordRoutes(ctx context.Context, s *session.Session, path string) (*watch.Findings, error) {
 	found, err := c.recorder.Record(ctx, s)
 	if found != nil || err != nil {
 		return found, c.explainRecordError(err)
 	}
-	hasRoutes, err := c.findRoutesOfRecording(ctx, s, path)
-	if found = c.recorder.LastStart(); !hasRoutes && err == nil {
-		found.Failure, found.LogsDir = c.recorder.FailureWithoutRoute(), "" // later starts have replaced the logs
+	if c.service.NeedsOrder() {
+		if found, err = c.recorder.TryOrder(ctx, s); found != nil || err != nil {
+			return found, err
+		}
 	}
-	return found, err
+	if hasRoutes, err := c.findRoutesOfRecording(ctx, s, path); hasRoutes || err != nil {
+		return c.recorder.LastStart(), err
+	}
+	if found, err = c.recorder.TryOrder(ctx, s); found != nil || err != nil {
+		return found, err
+	}
+	found = c.recorder.LastStart()
+	found.Failure, found.LogsDir = c.recorder.FailureWithoutRoute(), "" // later starts have replaced the logs
+	return found, nil
 }
 
 func (c *initCommand) explainRecordError(err error) error {

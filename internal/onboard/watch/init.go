@@ -56,6 +56,8 @@ type Init struct {
 	list       []manifest.Request
 	withOrder  *Init
 	hasStarted bool
+	// hasTriedOrder keeps the requests from going back and forth between an order and routes.
+	hasTriedOrder bool
 	// blurredStarts counts the starts that could not tell a guest's work from the relay's.
 	blurredStarts    int
 	rebuilds         []rebuild
@@ -150,8 +152,10 @@ func (in *Init) Prepare(isolates bool) {
 // into the draft. The error is [targets.Problems] if what the user gave makes no valid manifest.
 // It ends early once [Init.HasList] is true.
 func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error) {
-	in.presumeAddresses()
-	in.presumeSchema()
+	if !in.hasStarted {
+		in.presumeAddresses()
+		in.presumeSchema()
+	}
 	return in.watchWith(ctx, starterOn(s))
 }
 

@@ -47,7 +47,7 @@ func isNeededFor(leftovers []leftover, g GivenRequest) bool {
 // tryLeftovers sends them in a new start, because the search for operations has used up their values.
 func (in *Init) tryLeftovers(ctx context.Context, start starter, f *Findings) error {
 	operations := &f.Operations
-	if len(operations.leftovers) == 0 || f.Failure != nil {
+	if len(operations.leftovers) == 0 || f.Failure != nil || in.destination().IsAbsent { // a route owes messages
 		return nil
 	}
 	t, err := in.Target()

@@ -74,10 +74,10 @@ type offerEnd struct {
 // NewRecorder takes the service's port at once, if the folder names it. Call it after [Init.Propose], and close the result.
 func (in *Init) NewRecorder(o RecordOptions) (*Recorder, error) {
 	r := &Recorder{RecordOptions: o, in: in}
-	if in.destination().IsAbsent {
-		return nil, RecordError{errors.New("a route owes messages, and --broker-kind none has none; " + fixWithoutBroker)}
+	if !in.NeedsOrder() {
+		in.dropKeysOfOrder()
 	}
-	if in.dropKeysOfOrder(); in.HasList() {
+	if in.HasList() {
 		return r, nil
 	}
 	return r, r.listen(in.appPort())
@@ -144,7 +144,9 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings,
 		in.presumeSchema()
 	}
 	in.takePortOfCommand()
-	in.addAllProcesses()
+	if !in.destination().IsAbsent { // the search for an order finds the worker
+		in.addAllProcesses()
+	}
 	r.found, err = r.record(ctx, r.starterOn(s))
 	in.presumed, in.untriedRelays = presumed{}, r.untriedRelays
 	if failure := r.commandFailure(); failure != "" {
@@ -165,6 +167,9 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings,
 	}
 	if found.WasStopped {
 		return nil, RecordError{errors.New("the service still lacks a server or a topic after many starts; name them with --broker-kind, --topic or --service")}
+	}
+	if in.destination().IsAbsent {
+		return nil, r.last.unusable
 	}
 	found.Operations.LeftOut = slices.Concat(found.sent.leftOut, in.Plan.LeftOut)
 	in.noteLeftOut(requestsKey, found.Operations.LeftOut)

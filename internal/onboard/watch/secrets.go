@@ -56,7 +56,7 @@ func (in *Init) ownersSecretsAt(at secret.Place, text string, arguments []string
 	case "Headers": // a document may give the header of its API key any name
 		return append(spans, in.Secrets.Find(text)...)
 	case "HTTP", "Body":
-		if at.Section == "Requests" && len(in.Plan.Requests) > 0 {
+		if slices.Contains([]string{"Requests", "App", "Operations"}, at.Section) && len(in.Plan.Requests) > 0 {
 			return nil
 		}
 	}

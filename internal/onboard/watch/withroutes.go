@@ -41,6 +41,10 @@ func (in *Init) HasList() bool { return len(in.list) > 0 }
 
 // TakeListUnseen puts the list into the draft although nothing has sent it. A run then learns the routes.
 func (in *Init) TakeListUnseen() {
+	if in.NeedsOrder() {
+		in.takeAsTyped(in.list)
+		return
+	}
 	var requests manifest.Requests
 	for _, r := range in.list {
 		requests.Send = append(requests.Send, request.WithSamples(r, 1))
@@ -55,7 +59,7 @@ func (in *Init) dropKeysOfOrder() {
 	m.App.Place, m.Committed, m.Pending, m.Event = nil, "", "", manifest.EventRules{}
 	delete(in.Draft.Notes, Request.Key())
 	delete(in.Draft.Notes, operationsKey)
-	for _, part := range []Part{Committed, Pending, EventOrder, EventID} {
+	for _, part := range partsOfOrder {
 		if delete(in.Draft.Notes, part.Key()); in.isGiven[part.Key()] {
 			in.Tell(string(RoutesKey), "--"+string(part)+" is not used, because routes are judged by the commit log and the messages themselves.")
 		}
@@ -65,7 +69,7 @@ func (in *Init) dropKeysOfOrder() {
 // mayHaveOnlyRoutes reports whether the service runs, and the typed requests may work although the first one places no order.
 func (in *Init) mayHaveOnlyRoutes(f *Findings) bool {
 	switch {
-	case f.Failure == nil, f.LacksTables, f.Refusal.IsToSetup, len(in.requests) == 0, in.destination().IsAbsent:
+	case f.Failure == nil, f.LacksTables, f.Refusal.IsToSetup, len(in.requests) == 0, in.hasTriedOrder, in.destination().IsAbsent:
 		return false
 	case f.Failure.Step == diagnosis.Order, f.Failure.Step == diagnosis.Committed:
 		return f.hasCommitted || len(in.requests) > 1
@@ -83,7 +87,7 @@ func (in *Init) giveUpOrder(f *Findings) {
 	for _, g := range others {
 		in.Tell(labelLeftOut, g.Name()+": "+in.describeOtherPort(g)+".")
 	}
-	in.list, in.requests = requestsOf(own), nil
+	in.list, in.requests, in.hasTriedOrder = requestsOf(own), nil, true
 }
 
 func (in *Init) describeOtherPort(g GivenRequest) string {

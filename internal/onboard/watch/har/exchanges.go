@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -72,4 +73,30 @@ func (x Exchange) AddSecretsTo(known *secret.Set) {
 	for name := range x.Header {
 		known.AddSpans(x.Header.Get(name), secret.InHeader(name, x.Header.Get(name)))
 	}
+}
+
+// RequestsOf is like [Read], for the first writes of a recording that init has made. It returns nil if none can be sent again.
+func RequestsOf(exchanges []Exchange) []manifest.Request {
+	var calls []*call
+	writeCount := 0
+	for i, x := range exchanges {
+		address, err := url.ParseRequestURI(x.URI)
+		if err != nil || writeCount == MaxWrites {
+			continue
+		}
+		address.Scheme, address.Host = "http", x.Host
+		e := entry{number: i + 1, address: address}
+		e.Request.Method, e.Request.Headers, e.Request.PostData.Text = x.Method, pairsOf(x.Header), string(x.plainBody())
+		e.Response.Status, e.Response.Headers, e.Response.Content.Text = x.Status, pairsOf(x.Answer.Header), string(x.Answer.Body)
+		if e.whyLeftOut() != "" {
+			continue
+		}
+		c := &call{entry: e, request: e.toRequest()}
+		request.KeepHost(&c.request, manifest.Escape(x.Host)) // the service has accepted this name in a trial
+		if calls = append(calls, c); x.IsWrite() {
+			writeCount++
+		}
+	}
+	(&flows{}).connect(calls)
+	return keptRequests(calls)
 }

@@ -59,16 +59,20 @@ func Read(r io.Reader, hasLogin bool) (Recording, error) {
 	}
 	f.connect(calls)
 	f.restoreCredentials()
-	recording := Recording{Notes: f.notes}
-	for _, c := range calls {
-		if c.isKept {
-			recording.Requests = append(recording.Requests, c.request)
-		}
-	}
+	recording := Recording{Requests: keptRequests(calls), Notes: f.notes}
 	if calls[0].isLocal() {
 		recording.Port, _ = strconv.Atoi(calls[0].address.Port()) // without a port, init finds out where the service listens
 	}
 	return recording, nil
+}
+
+func keptRequests(calls []*call) (requests []manifest.Request) {
+	for _, c := range calls {
+		if c.isKept {
+			requests = append(requests, c.request)
+		}
+	}
+	return requests
 }
 
 func (e entry) isRead() bool { return !request.IsWrite(e.Request.Method, e.Request.PostData.Text) }
