@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -109,7 +110,8 @@ func (st *Study) eventsByRun(rules manifest.EventRules, operations []string) (ru
 					if !isPublished[id] {
 						runs[i].events = append(runs[i].events, m)
 					}
-				case slices.ContainsFunc(fields, func(f fieldrule.Field) bool { return st.mentions(r.order, idColumns, f.Value) }):
+				case slices.ContainsFunc(fields, func(f fieldrule.Field) bool { return st.mentions(r.order, idColumns, f.Value) }),
+					!isEvent && st.hasStoredEvent(r.run, id):
 					runs[i].unread++
 				}
 			}
@@ -118,6 +120,15 @@ func (st *Study) eventsByRun(rules manifest.EventRules, operations []string) (ru
 	}
 	returnOvertakenEvents(runs)
 	return runs
+}
+
+// hasStoredEvent reports whether the request has added an outbox row with that id. Such an event need not name the order.
+func (st *Study) hasStoredEvent(r run, id string) bool {
+	return id != "" && slices.ContainsFunc(st.seen.Changes[r.Start:r.Answered], func(c Change) bool {
+		return c.Definition == st.outbox && c.Adds() && slices.ContainsFunc(c.Row, func(column outboxrow.Column) bool {
+			return column.Value == id || strings.Contains(column.Value, `"`+id+`"`)
+		})
+	})
 }
 
 // CountMessages returns the number of messages and of their elements that mention the order.

@@ -2,6 +2,7 @@
 
 It needs pg.py and nats.py from the example shop. These variables choose its traits:
 ONE_TYPE: all events have the same type. TOPIC_PER_TYPE: each type has a subject. CHECK_VERSION: a change needs the order's version.
+A file named late-label adds a bug: the event of a label has a transaction of its own.
 """
 import json
 import os
@@ -69,6 +70,13 @@ def change(db, order, action, body):
         return {}
     if action == "POST /remind":
         db.run("INSERT INTO outbox (payload) VALUES (%s)", json.dumps({"type": "Reminded", "order": order}))
+        return {}
+    if action == "POST /label":
+        db.run("UPDATE orders SET title = 'fragile' WHERE id = %s", order)
+        if os.path.exists("late-label"):
+            db.run("COMMIT")
+            db.run("BEGIN")
+        db.run("INSERT INTO outbox (payload) VALUES (%s)", json.dumps({"type": "Labelled", "text": "fragile"}))
         return {}
     if action == "POST /archive":
         db.run("UPDATE orders SET archived_at = now() WHERE id = %s", order)
