@@ -17,9 +17,11 @@ type consumers struct {
 	// isRead has the broker's names for the queues from which a consumer has got a message.
 	isRead         map[string]bool
 	lastDeliveryAt time.Duration
-	lastFaultAt    time.Duration
-	statements     polls
-	requeues       requeues
+	// lastEventAt leaves out the deliveries of other messages, such as the heartbeats that Celery's workers send each other.
+	lastEventAt time.Duration
+	lastFaultAt time.Duration
+	statements  polls
+	requeues    requeues
 	// lastRowsAt is when a statement of a consumer last returned or changed rows of a table.
 	lastRowsAt time.Duration
 	// applyDelay is the time from a consumer's acknowledgement to its effect in the fault-free run. It is 0 unless
@@ -72,7 +74,9 @@ func (c *consumers) observe(e *history.Event) {
 	case w.What == history.WireClose:
 		delete(conns.openedAtByOpenConn, w.Conn)
 	case w.What == history.WirePush:
-		c.lastDeliveryAt, c.isRead[w.Consumer] = e.At, true
+		if c.lastDeliveryAt, c.isRead[w.Consumer] = e.At, true; w.EventID+w.Order != "" {
+			c.lastEventAt = e.At
+		}
 	case label.KindOf(w.Label) == label.KindAck:
 		c.lastAckAtByInstance[instance] = e.At
 	}

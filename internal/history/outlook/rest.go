@@ -25,7 +25,7 @@ func (w waitRules) awaitRest(q Question) {
 		w.addFor(UnfiredFault, w.publisher, w.restDeadlineEnd())
 	}
 	if delay := w.consumers.applyDelay; delay > 0 {
-		w.addFor(Inbox, faults.Consumer, max(w.consumers.lastDeliveryAt, w.health.lastStallEnd)+max(applyTime, w.Limits.Deadline.Time, 2*delay))
+		w.addFor(Inbox, faults.Consumer, max(w.consumers.lastEventAt, w.health.lastStallEnd)+max(applyTime, w.Limits.Deadline.Time, 2*delay))
 	}
 }
 

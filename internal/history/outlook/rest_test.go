@@ -94,7 +94,7 @@ func TestHowLongATrialWaitsWhenNothingIsMissing(t *testing.T) {
 		{"a transaction stays prepared", func(w *world) { w.reading(history.Ledger{Name: history.LedgerTransactions, Prepared: 1}) }, 20 * second},
 		{"a consumer has an inbox", func(w *world) {
 			w.fold.consumers.applyDelay = 3 * second
-			w.add(history.Event{Wire: &history.Wire{Link: consumerToBroker, What: history.WirePush, Label: "deliver"}})
+			w.add(history.Event{Wire: &history.Wire{Link: consumerToBroker, What: history.WirePush, Label: "deliver", EventID: "e1"}})
 		}, 6 * second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -274,5 +274,20 @@ func withDelayedJob(queue string) func(*world) {
 		w.add(history.Event{Wire: &history.Wire{Link: consumerToBroker, What: history.WirePush, Label: "deliver", Consumer: "jobs"}})
 		w.cut("consumer.0/postgres")
 		w.reading(history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{{Consumer: queue, Pending: 1, Untimed: true}}, Delay: 40 * second})
+	}
+}
+
+func TestOnlyADeliveredEventRenewsTheWaitForAnInbox(t *testing.T) {
+	for eventID, isRenewed := range map[string]bool{"": false, "e1": true} {
+		w := owingAnEvent(t, stated(), -1)
+		w.deliver("o1")
+		w.fold.consumers.applyDelay = 5 * second
+		w.after(5*second, func() {
+			w.add(history.Event{Wire: &history.Wire{Link: consumerToBroker, What: history.WirePush, Label: "deliver", EventID: eventID}})
+		})
+		begin := w.now
+		if w.waitForVerdict(); (w.now-begin > 14*second) != isRenewed {
+			t.Errorf("after the delivery of %q, the wait took %v", eventID, w.now-begin)
+		}
 	}
 }
