@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
@@ -15,7 +16,7 @@ func (r *Run) untestedSubscriberReasons() []string {
 		return e.Wire != nil && e.Wire.Order != "" && e.Wire.Answers&brokers.NotKept != 0
 	}
 	hasUnkept := func(rec plan.Recording) bool { return slices.ContainsFunc(rec.History, isUnkept) }
-	if !r.Target.HasBuiltinConsumer() || !slices.ContainsFunc(r.Recorder.Recordings, hasUnkept) {
+	if manifest.HasOwnConsumer(r.Target.Manifest) || !slices.ContainsFunc(r.Recorder.Recordings, hasUnkept) {
 		return nil
 	}
 	return []string{"events go out by Pub/Sub, which loses them while a subscriber is away: add your subscriber as the consumer to test that, or publish to a stream"}

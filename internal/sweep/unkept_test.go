@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
@@ -13,6 +14,17 @@ func TestTheBuiltinConsumerEarnsNoPassForPubSub(t *testing.T) {
 		r := &Run{Recorder: &Recorder{Recordings: []plan.Recording{{History: []history.Event{{Wire: publish}}}}}}
 		if got := r.untestedSubscriberReasons(); len(got) != want {
 			t.Errorf("%+v: %q", publish, got)
+		}
+	}
+}
+
+func TestARouteThatUsesPubSubNeedsItsSubscriber(t *testing.T) {
+	published := history.Event{Wire: &history.Wire{Order: "o1", Answers: brokers.NotKept}}
+	for consumer, want := range map[*manifest.Consumer]int{nil: 1, {}: 0} {
+		r := &Run{Recorder: &Recorder{Recordings: []plan.Recording{{History: []history.Event{published}}}}}
+		r.Target.Requests, r.Target.Consumer = &manifest.Requests{}, consumer
+		if got := r.untestedSubscriberReasons(); len(got) != want {
+			t.Errorf("with the consumer %v, got %q", consumer, got)
 		}
 	}
 }
