@@ -48,7 +48,6 @@ type initCommand struct {
 	// awaitsAcceptance means that only --yes is missing, so that the flags for the missing keys would be wrong advice.
 	awaitsAcceptance bool
 	service          *watch.Init
-	onProgress       func(harness.Progress)
 	attempts         *attemptPrinter
 	terminal         *dialogue.Terminal // nil if nobody can answer questions
 }
@@ -129,7 +128,7 @@ func (c *initCommand) run(cmd *cobra.Command, _ []string) (verdict properties.Ve
 	if err != nil {
 		return "", err
 	}
-	c.givenWords, c.onProgress = wordsOf(cmd), o.Progress
+	c.givenWords = wordsOf(cmd)
 	name := cmp.Or(c.targetName, strings.Trim(notInNamePattern.ReplaceAllString(folderName(folder), "-"), "-._"), "service")
 	if c.service, err = watch.NewInit(ctx, folder, name); err != nil {
 		return "", exit.BadInput("%v", err)

@@ -83,7 +83,7 @@ func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, reques
 		return false, err
 	}
 	c.linePrinter.printLabeledLine("routes", "sending each kind of request again from the state before it, to see what it owes")
-	found, err := routes.Learn(ctx, s, target, c.onProgress)
+	found, err := routes.Learn(ctx, s, target, c.app.progressMeter.CallbackForTarget(c.manifestFileName))
 	c.app.progressMeter.ClearStatusLine()
 	if failure, isOfTarget := errors.AsType[*trial.TargetError](err); isOfTarget {
 		c.linePrinter.printLabeledLine("not judged", "%v", failure)

@@ -59,14 +59,16 @@ func (e event) valuesAt(rules []string) (values []string) {
 }
 
 var (
-	elementPattern = lazyregexp.New(`(?i)^(body:\$(?:\.(?:events|messages|batch|records))?\[\d+\])\.`)
-	// controlTopicPattern matches the topics on which a library talks to itself. It promises nothing for those.
+	elementPattern      = lazyregexp.New(`(?i)^(body:\$(?:\.(?:events|messages|batch|records))?\[\d+\])\.`)
 	controlTopicPattern = lazyregexp.New(`celeryev|pidbox|^_INBOX\.|^\$`)
 )
 
+// IsControlTopic reports whether a library talks to itself on the topic. It promises nothing for such messages.
+func IsControlTopic(topic string) bool { return controlTopicPattern.MatchString(topic) }
+
 func eventsIn(messages ...Message) (events []event) {
 	for _, m := range messages {
-		if controlTopicPattern.MatchString(m.Topic) {
+		if IsControlTopic(m.Topic) {
 			continue
 		}
 		for _, fields := range splitBatch(append(fieldrule.List(m.Message), fieldrule.ListIDsInTexts(m.Message)...)) {

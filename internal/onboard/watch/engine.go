@@ -4,14 +4,19 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"maps"
+	"os"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/servers/database/engines"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
 // This file finds out which kind of database a service needs.
@@ -30,6 +35,9 @@ func (in *Init) ChooseDatabase(ctx context.Context, given databases.Kind, binDir
 	sign := in.databaseOfGivenParts()
 	if sign.Kind == "" || in.Folder.Database.IsExact && databases.Of(sign.Kind).Dialect == in.Folder.Dialect {
 		sign = in.Folder.Database
+	}
+	if ofDump := in.databaseOfDump(); ofDump.Kind != "" && (!sign.IsExact || databases.Of(sign.Kind).Dialect != databases.Of(ofDump.Kind).Dialect) {
+		sign = ofDump
 	}
 	switch in.isGiven[databaseKindKey] = given != ""; {
 	case given != "":
@@ -51,6 +59,31 @@ func (in *Init) databaseOfGivenParts() (sign hints.Database) {
 	}
 	return sign
 }
+
+// databaseOfDump reads the first lines of --schema. A repository may support several databases, and its owner uses this one.
+func (in *Init) databaseOfDump() hints.Database {
+	files := in.Draft.Manifest.Schema.Files
+	if !in.isGiven[Schema.Key()] || len(files) == 0 {
+		return hints.Database{}
+	}
+	const headBytes = 1024
+	var head []byte
+	if file, err := os.Open(yamlfile.ResolvePath(in.dir, files[0])); err == nil { // the schema step reports a bad file
+		head, _ = io.ReadAll(io.LimitReader(file, headBytes))
+		_ = file.Close()
+	}
+	switch version := serverVersionPattern.FindString(string(head)); {
+	case strings.Contains(version, "MariaDB"):
+		return hints.Database{Kind: databases.MariaDB, IsExact: true, Source: files[0]}
+	case version != "":
+		return hints.Database{Kind: databases.MySQL, Source: files[0]}
+	case strings.Contains(string(head), "-- PostgreSQL database dump"):
+		return hints.Database{Kind: databases.Postgres, Source: files[0]}
+	}
+	return hints.Database{}
+}
+
+var serverVersionPattern = lazyregexp.New(`(?m)^-- Server version.*`)
 
 // useInstalledMySQL sets the kind for a service that does not show which of the two it runs on.
 func (in *Init) useInstalledMySQL(ctx context.Context, why string) error {

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -98,5 +99,18 @@ func TestMySQLSaysThatATableIsMissing(t *testing.T) {
 	}
 	if unlessCreated(missing, map[string]*infer.Table{"`order`": nil}) != "" || unlessCreated(missing, map[string]*infer.Table{"outbox": nil}) == "" {
 		t.Error("only the table that the error names may settle it")
+	}
+}
+
+func TestADumpNamesItsDatabase(t *testing.T) {
+	for head, want := range map[string]databases.Kind{
+		"-- MySQL dump\r\n-- Server version\t10.11.6-MariaDB\r\n": databases.MariaDB,
+		"--\n-- PostgreSQL database dump\n":                       databases.Postgres,
+		"-- moved here from MariaDB\n":                            databases.Postgres,
+	} {
+		in := preparedInit(t, true, map[string]string{"dump.sql": head + "CREATE TABLE t (id int);"})
+		if err := errors.Join(in.Set(Schema, "dump.sql"), in.ChooseDatabase(t.Context(), "", "")); err != nil || in.Database().Kind != want {
+			t.Errorf("%q gives %s (%v), want %s", head, in.Database().Kind, err, want)
+		}
 	}
 }

@@ -69,8 +69,8 @@ func (in *Init) whyNotStartable(d hints.Deployed) string {
 		return "init found no local command for it"
 	case d.IsTool:
 		return "it seems to be a tool for development"
-	case !d.RunsWith(in.app()):
-		return "COMPOSE_PROFILES does not have its profile " + d.InactiveProfiles[0]
+	case !d.RunsWith(in.app()) && !d.RunsWith(in.proposedRelay):
+		return d.WhyInactive()
 	case !in.Draft.Manifest.Isolate:
 		return "init tries it only in isolation"
 	}

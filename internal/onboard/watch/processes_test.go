@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -153,6 +154,20 @@ func TestAProcessIsStartedOnlyIfThatCanShowSomething(t *testing.T) {
 			return startFake(ctx, o)
 		}); err != nil || count != want {
 			t.Errorf("%s: %d starts (%v), want %d", services, count, err, want)
+		}
+	}
+}
+
+func TestAVariantOfAWholeComposeProjectIsNotStarted(t *testing.T) {
+	const api, worker = "services:\n  api: {build: ., command: python api.py, ports: ['80:80']}\n", "  worker: {build: ., command: python worker.py}\n"
+	for main, want := range map[string]bool{api: true, api + worker: false} {
+		in := preparedInit(t, true, map[string]string{
+			"compose.yaml": main, "compose.more.yaml": "services:\n  mover: {build: ., command: python mover.py}\n",
+			"Dockerfile": "FROM python\nWORKDIR /app\nCOPY . .", "api.py": "", "worker.py": "", "mover.py": "",
+		})
+		got := slices.ContainsFunc(in.Folder.Deployed, func(d hints.Deployed) bool { return d.Name == "mover" && d.RunsWith(hints.Proposal{}) })
+		if got != want {
+			t.Errorf("beside %q, the variant's process runs: %t", main, got)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
@@ -93,7 +94,7 @@ func (a *activity) listEvent(o wire.Observation) {
 		return
 	}
 	m := recorder.MessageOf(o.Event.Message)
-	if key := fmt.Sprint(m.Topic, m.Header, string(m.Body)); !a.isEventListed[key] {
+	if key := fmt.Sprint(m.Topic, m.Header, string(m.Body)); !a.isEventListed[key] && !route.IsControlTopic(m.Topic) {
 		a.isEventListed[key] = true
 		a.eventLines = append(a.eventLines, withoutTokens(m.Topic)+", from the "+flagName(o.Link.Role))
 	}
@@ -138,4 +139,17 @@ func (a *activity) sentInAll() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.sentCount
+}
+
+// sharesPort reports whether another program listens on one of this one's ports, as the workers of one image do for health checks.
+func (a *activity) sharesPort(program string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	isOwn := func(port int) bool { return slices.Contains(a.byProgram[program].listeningPorts, port) }
+	for name, other := range a.byProgram {
+		if name != program && slices.ContainsFunc(other.listeningPorts, isOwn) {
+			return true
+		}
+	}
+	return false
 }

@@ -81,7 +81,10 @@ func (in *Init) addRelayToSilentService(relays []hints.Proposal, seen *activity)
 	if i < 0 || seen.sentInAll() > 0 || !in.lacksRelayProcess() {
 		return ""
 	}
-	return in.useAsRelay(relays[i])
+	if why = in.useAsRelay(relays[i]); relays[i].InactiveProfiles != nil { // the rest of its profile belongs to it
+		in.addAllProcesses()
+	}
+	return why
 }
 
 // mayBeGiven reports whether a flag may start this worker in other words. A second copy would take away its work.
@@ -113,6 +116,8 @@ func (in *Init) isGivenConsumer(key string) bool { return in.proposedConsumers[k
 func (in *Init) staysConsumer(c manifest.ConsumerProgram, seen *activity) bool {
 	switch p := seen.of(c.Key); {
 	case p.hasDeliveries, c.Database != nil: // no other role can have a database of its own
+		return true
+	case p.sentCount == 0 && seen.sharesPort(c.Key): // a process beside the publisher has no network of its own
 		return true
 	case !in.isGivenConsumer(c.Key):
 		return p.hasSubscribed && p.sentCount == 0

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
 )
 
@@ -33,7 +34,21 @@ func (r *reader) readComposeFiles() {
 			r.Unreadable = append(r.Unreadable, Unreadable{file, compose.Describe(err, r.root)})
 		}
 	}
+	for i, s := range r.services {
+		if slices.Contains(variants, s.file) && r.hasWholeProjectBeside(s.file, mains) {
+			r.services[i].InactiveProfiles = []string{s.file}
+		}
+	}
 	slices.SortStableFunc(r.services, func(a, b service) int { return min(1, len(a.InactiveProfiles)) - min(1, len(b.InactiveProfiles)) })
+}
+
+// hasWholeProjectBeside reports whether a main file has the app and its workers. A variant is then another way to deploy them, and
+// like a profile it runs only if somebody asks for it.
+func (r *reader) hasWholeProjectBeside(variant string, mains []string) bool {
+	return len(lists.Keep(r.services, func(s service) bool {
+		isBeside := slices.Contains(mains, s.file) && path.Dir(s.file) == path.Dir(variant)
+		return isBeside && s.Build.Context != "" && !r.matches(`(?i)migrat|`+developmentJobName, s.Name)
+	})) > 1
 }
 
 func (r *reader) readComposeFile(file string) error {

@@ -25,7 +25,7 @@ type Proposal struct {
 	Port    int // 0 if the files do not show it
 	// PublishedPort is the port of this machine at which a compose file offers Port, or 0.
 	PublishedPort int
-	// InactiveProfiles is explained at [compose.Declared].
+	// InactiveProfiles is explained at [compose.Declared]. A variant of a whole project has the name of its file there.
 	InactiveProfiles []string
 	// Migration is what the files run before the process, or nil.
 	Migration *Schema
@@ -221,13 +221,15 @@ func mayShareDatabase(a, b []Setting) bool {
 // RelaysOf returns the processes that may publish the app's events, and whether the files clearly show the first to do so.
 func (f Folder) RelaysOf(app Proposal) (relays []Proposal, isClear bool) {
 	p := patterns{}
-	var certain, near, others []Proposal
+	var certain, inactive, near, others []Proposal
 	for _, relay := range f.Relays {
 		isNamed := p.matches(clearRelayName, relay.name) || p.matches(clearRelayName, p.subject(relay.Command))
 		switch isNear := relay.home == app.home; {
 		case !mayShareDatabase(app.Settings, relay.Settings):
 		case isNamed && isNear && relay.RunsWith(app):
 			certain = append(certain, relay)
+		case isNamed && isNear:
+			inactive = append(inactive, relay)
 		case isNamed || isNear:
 			near = append(near, relay)
 		default:
@@ -235,12 +237,20 @@ func (f Folder) RelaysOf(app Proposal) (relays []Proposal, isClear bool) {
 		}
 	}
 	// A relay that nothing deploys may be only another way to run what the app runs by itself.
-	return slices.Concat(certain, near, others), len(certain) > 0 && certain[0].IsDeployed
+	return slices.Concat(certain, inactive, near, others), len(certain) > 0 && certain[0].IsDeployed
 }
 
 // RunsWith is false for a service whose profiles are neither active nor the app's.
 func (p Proposal) RunsWith(app Proposal) bool {
 	return p.InactiveProfiles == nil || slices.ContainsFunc(p.InactiveProfiles, func(name string) bool { return slices.Contains(app.InactiveProfiles, name) })
+}
+
+// WhyInactive is for a service with [Proposal.InactiveProfiles].
+func (p Proposal) WhyInactive() string {
+	if strings.HasPrefix(p.Source, p.InactiveProfiles[0]+":") {
+		return "docker compose up does not read that file"
+	}
+	return "COMPOSE_PROFILES does not have its profile " + p.InactiveProfiles[0]
 }
 
 // SchemasOf returns the ways to create the app's tables. Those of its own project come first.
