@@ -159,6 +159,7 @@ func (t *tally) addWrite(a *account, tx transaction, w write) {
 	}
 	if !w.fits(a.effect) {
 		t.noteDeclined(a, tx, w)
+		t.noteRepeatedUpsert(a, w)
 		return
 	}
 	a.hasNamedRow = a.hasNamedRow || len(w.byID)+len(w.byOrder) > 0

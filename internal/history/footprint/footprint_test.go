@@ -96,6 +96,8 @@ func TestCount(t *testing.T) {
 		{"another program's row", "insert notes", "get 1; app insert notes ref=o1", "0"},
 		{"half of the rows", "insert notes x2", "get 1; get 2; insert notes ref=o1; insert notes ref=o2, insert notes ref=o2", "01"},
 		{"a duplicate replaces the row", "insert notes", "get 1; insert notes ref=o1; get 1; delete notes, insert notes ref=o1", "1"},
+		{"a duplicate adds to the new row", "insert carts", "get 1; insert carts id=7 total=50; get 1; update carts id=7 total=100", "2"},
+		{"a duplicate writes the same row", "insert carts", "get 1; insert carts id=7 total=50 version=1; get 1; update carts id=7 total=50 version=2", "1"},
 		{"a clean-up", "insert notes", "get 1; insert notes ref=o1; delete notes", "1"},
 		{"one row for a batch", "insert sums", "get 1; get 2; get 3; insert inbox event_id=e1, insert inbox event_id=e2, insert sums n=2", "110"},
 		{"a counter beside an inbox", "adjust stock.n", "get 1; get 2; insert inbox event_id=e1, update stock sku=a n=9, update stock sku=b n=9", "10"},

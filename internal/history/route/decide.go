@@ -109,7 +109,12 @@ func (d *decider) decideByRow(e event, row write) write {
 	if len(d.stated) == 0 {
 		// A table of messages or tasks may be what the service is about, unless its rows have a payload.
 		isOnlyOutbox := isNamedAsOutbox(row.Change) || row.Row.HasDocument() || d.isStoredMessage(row, e)
-		candidates = lists.Keep(candidates, func(w write) bool { return isOnlyOutbox && (e.hasKeyOf(w.Change) || row.stored.hasKeyOf(w.Change)) })
+		isOnlyChange := len(candidates) > 0 && candidates[0].commit == candidates[len(candidates)-1].commit
+		candidates = lists.Keep(candidates, func(w write) bool {
+			isNamed := e.hasKeyOf(w.Change) || row.stored.hasKeyOf(w.Change)
+			isImplied := isOnlyChange && w.at < row.at && e.mayReport(w)
+			return isOnlyOutbox && (isNamed || isImplied)
+		})
 	}
 	if len(candidates) == 0 {
 		return row

@@ -37,10 +37,29 @@ func (r *Route) learnEffects(l Lesson) {
 }
 
 func (l Lesson) commitsFor(program faults.Role) []footprint.Commit {
-	commits := []footprint.Commit{{Changes: l.EarlierRows}}
+	commits, isScratch := []footprint.Commit{{Changes: l.EarlierRows}}, l.scratchTablesOf(program)
 	for _, c := range l.Commits {
-		own := lists.Keep(c.Changes, func(row outboxrow.Change) bool { return !l.Background.Changes[changeOf(row)] })
+		own := lists.Keep(c.Changes, func(row outboxrow.Change) bool { return !l.Background.Changes[changeOf(row)] && !isScratch[row.Table] })
 		commits = append(commits, footprint.Commit{At: c.At, IsOwn: c.Program == program, Changes: own})
 	}
 	return commits
+}
+
+// scratchTablesOf returns the tables from which the program has deleted each row that it added. It keeps its progress there, and
+// may do so again for a duplicate.
+func (l Lesson) scratchTablesOf(program faults.Role) map[string]bool {
+	isScratch, tableByKeptRow := map[string]bool{}, map[string]string{}
+	for _, c := range lists.Keep(l.Commits, func(c Commit) bool { return c.Program == program }) {
+		for _, row := range c.Changes {
+			if id := row.Table + " " + row.Identity(); row.Adds() {
+				isScratch[row.Table], tableByKeptRow[id] = row.Identity() != "" && !isNamedAsOutbox(row), row.Table
+			} else if row.Kind == outboxrow.Delete {
+				delete(tableByKeptRow, id)
+			}
+		}
+	}
+	for _, table := range tableByKeptRow {
+		delete(isScratch, table)
+	}
+	return isScratch
 }

@@ -41,3 +41,27 @@ func TestAnOutputIsUnstoredUnlessSomethingIsMarked(t *testing.T) {
 		wantEqual(t, kind, slices.Contains(mustLearn(t, l).Unstored, placed), want)
 	}
 }
+
+func TestARowThatTheConsumerDeletesAgainIsNoEffect(t *testing.T) {
+	for deleted, want := range map[string]bool{"4001": false, "17": true} {
+		l := shopLesson(1)
+		l.Commits = append(l.Commits,
+			commitOf(6, faults.Consumer, rowOf(outboxrow.Insert, "steps", "4001")), commitOf(7, faults.Consumer, rowOf(outboxrow.Delete, "steps", deleted)))
+		wantEqual(t, deleted, slices.Contains(mustLearn(t, l).Entry().Owes, placed+" -> consumer insert steps"), want)
+	}
+}
+
+func TestTheOnlyDeletionDecidesForAMessageWithoutAKey(t *testing.T) {
+	const body = `{"type":"farewell"}`
+	for table, want := range map[string]string{"members": "delete members", "sessions": "insert mails"} {
+		l := Lesson{Calls: []Call{{Token: "o1", AnsweredAt: 3}}}
+		l.Commits = []Commit{
+			commitOf(1, faults.App, rowOf(outboxrow.Delete, table, "7")), commitOf(2, faults.App, rowOf(outboxrow.Insert, "mails", "2001", "text", "farewell")),
+			commitOf(5, faults.Relay, rowOf(outboxrow.Delete, "mails", "2001")),
+		}
+		l.Sent = []Message{messageOf(4, body)}
+		r := mustLearn(t, withBackground(l))
+		wantEqual(t, table, r.Entry().Decides[0], want)
+		wantEqual(t, table+" is named as left out", len(r.LeftOut) > 0, table == "sessions")
+	}
+}

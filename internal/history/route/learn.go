@@ -151,6 +151,7 @@ func (r *Route) addDecision(d *decider, e event, row *write, call Call, earlier 
 	if row != nil {
 		due = d.decideByRow(e, *row)
 		first, releasedAt = due, row.at
+		r.noteUnrelated(d, e, due)
 	} else {
 		due, first, isFound = d.decideByTime(e, isDirect)
 	}
@@ -172,4 +173,11 @@ func (r *Route) addDecision(d *decider, e event, row *write, call Call, earlier 
 		r.Doubt = "sends " + e.eventType + " before it commits " + changeOf(first.Change).String() + ", and the message does not show whether it is about that row"
 	}
 	return []write{first}
+}
+
+// noteUnrelated warns if an outbox row decides by itself, although the request has committed something else. That may be a dual write.
+func (r *Route) noteUnrelated(d *decider, e event, due write) {
+	if others := d.candidatesFor(e); len(d.stated) == 0 && len(others) > 0 && slices.Contains(d.outbox, due.Table) {
+		r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("%s, which commits apart from the row of %s (if it owes that, write it under decides)", changeOf(others[0].Change), e.eventType))
+	}
 }

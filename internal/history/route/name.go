@@ -18,6 +18,7 @@ var (
 	// tokenPattern matches a long word that no person has chosen.
 	tokenPattern    = lazyregexp.New(`^[\w=.-]{16,}$`)
 	wordsPattern    = lazyregexp.New(`^([A-Z]?[a-z]{2,}\d?[-_.]?)+$`)
+	formatPattern   = lazyregexp.New(`\.(json|xml|html|js)$`)
 	mutationPattern = lazyregexp.New(`"query"\s*:\s*"(?:\s|\\[nt])*mutation\b[^{]*\{(?:\s|\\[nt])*(\w+)`)
 )
 
@@ -53,8 +54,8 @@ func (n *Namer) NameOf(r manifest.Request) string {
 	address, _, _ := strings.Cut(r.HTTP, "?")
 	segments := strings.Split(address, "/")
 	for i := 1; i < len(segments); i++ {
-		if n.isID(segments[i], i) {
-			segments[i] = "{id}"
+		if format := formatPattern.FindString(segments[i]); n.isID(strings.TrimSuffix(segments[i], format), i) {
+			segments[i] = "{id}" + format
 		}
 	}
 	name := r.GRPC + strings.Join(segments, "/")

@@ -73,6 +73,9 @@ func (d *decider) isBesideSubject(row write, e event) bool {
 // eventNamePattern matches order.placed and OrderPlaced, and not the type of a business row, such as AdminUser or fixed.
 var eventNamePattern = lazyregexp.New(`^[A-Za-z_-]+(\.[\w-]+)+$|^[\w-]+[A-Z_-][A-Za-z]+(ed|ED)$|^\w+(Event|Job|Paid|_paid)$`)
 
+// letterTablePattern matches a queue whose rows have a recipient and a text in place of a payload.
+var letterTablePattern = lazyregexp.New(`(?i)(mails?|notifications?|webhook_?deliver(y|ies))$`)
+
 // isStoredMessage tells an outbox row from a business row with a column sent. The event has its values, and the row has the name
 // of an event, or a payload about another write.
 func (d *decider) isStoredMessage(row write, e event) bool {
@@ -81,6 +84,9 @@ func (d *decider) isStoredMessage(row write, e event) bool {
 	})
 	if e.fitWith(row) == 0 || e.hasFieldFor(row.Change) && !hasEventName {
 		return false
+	}
+	if letterTablePattern.MatchName(row.Table) && row.lastWriter == e.Program {
+		return true
 	}
 	payload := payloadOf(row.Change)
 	return hasEventName || slices.ContainsFunc(d.writes, func(w write) bool { return w.Table != row.Table && payload.surelyNames(w) && e.surelyNames(w) })

@@ -18,6 +18,7 @@ var (
 	keySuffixPattern  = lazyregexp.New(`(?i)[-_]?(uuid|id|pk)$`)
 	// bookkeepingNamePattern matches the tables in which a service notes its requests, whatever they do.
 	bookkeepingNamePattern = lazyregexp.New(`(?i)audit_?(logs?|trail|events|entries)?$|rate_?limit|throttl`)
+	sessionNamePattern     = lazyregexp.New(`(?i)session|token|cache|attempt|lock|draft`)
 	sendingNamePattern     = lazyregexp.New(`(?i)(^|_)sent|publi[sc]|dispatch|receipt`)
 )
 
@@ -50,6 +51,13 @@ func (e event) hasFieldFor(row outboxrow.Change) bool {
 // surelyNames reports whether the event has a key of the row, and not by chance.
 func (e event) surelyNames(w write) bool {
 	return e.hasFieldFor(w.Change) || slices.ContainsFunc(keysOf(w.Change), func(key string) bool { return len(key) >= minNameLength && e.has(key) })
+}
+
+// mayReport is for a message without any key, such as a mail about a cancellation. The log has only the key of a deleted row.
+func (e event) mayReport(w write) bool {
+	isRoutine := w.mayRecordSending() || sessionNamePattern.MatchName(w.Table)
+	isAbout := w.Kind == outboxrow.Delete || w.Kind == outboxrow.Update && e.countShared(w.Change) > 0
+	return isAbout && !isRoutine
 }
 
 // isBookkeepingFor is true for an audit row or a rate limit, unless the event announces that very row.

@@ -51,6 +51,8 @@ func TestNamesHaveNoIDs(t *testing.T) {
 		"POST /v2/orders/17/cancel?key=a":   "POST /v2/orders/{id}/cancel",
 		"PUT /posts/hello":                  "PUT /posts/{id}",
 		"PUT /posts/drafts":                 "PUT /posts/drafts",
+		"PUT /posts/6.json":                 "PUT /posts/{id}.json",
+		"PUT /posts/all.json":               "PUT /posts/all.json",
 		"PUT /hello":                        "PUT /hello",
 		"GET /users/xKqZPwmTTrbVnLsQ":       "GET /users/{id}",
 		"GET /users/resend-activation-mail": "GET /users/resend-activation-mail",
