@@ -9,8 +9,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
-// untestedSubscriberReasons returns a reason against a pass if events go out by Pub/Sub, and the built-in consumer reads them.
-// It gets a copy of each, which no real subscriber can count on.
+// untestedSubscriberReasons returns a reason against a pass if events go out by Pub/Sub, and no consumer of the user's reads them.
+// The harness gets a copy of each, which no real subscriber can count on.
 func (r *Run) untestedSubscriberReasons() []string {
 	isUnkept := func(e history.Event) bool {
 		return e.Wire != nil && e.Wire.Order != "" && e.Wire.Answers&brokers.NotKept != 0

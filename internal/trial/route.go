@@ -23,6 +23,8 @@ type Route struct {
 	State    *State
 	// Session has the earlier requests that a new process needs, because it keeps their results in its memory.
 	Session []manifest.Request
+	// Logins are repeated only if the app asks for one, because a token may expire during a run or an outage.
+	Logins []manifest.Request
 }
 
 // withTarget calls use with a job that has the same servers and processes, and other keys about what they owe.
@@ -44,6 +46,9 @@ func (j *Job) executeRoute(ctx context.Context, s scenario.Scenario, baseline *p
 	o.State, o.SharedSetup, o.ReadsControls, o.Learned.Outbox = o.Route.State, nil, false, r.Outbox
 	target := r.Target(j.launcher.Target)
 	target.App.Place = slices.Concat(o.Route.Session, target.App.Place)
+	for _, login := range o.Route.Logins { // a trial that begins from a state runs no setup
+		target.Setup = append(slices.Clip(target.Setup), manifest.SetupStep{Request: login})
+	}
 	return j.withTarget(target, func(j *Job) (Outcome, error) {
 		j.eventReader = manifest.ReaderWith(j.eventReader, r.Reader(route.Destination{Kind: brokers.Kind(j.launcher.Target.Broker.Kind)}, placed[0]))
 		for _, d := range j.launcher.Destinations {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -24,6 +25,14 @@ type State struct {
 	addresses      target.SavedAddresses
 	// slots are the replication slots that existed after the setup.
 	slots []database.LogicalSlot
+}
+
+// WithValues returns the state with further values for the templates of requests.
+func (s State) WithValues(saved map[string]string) *State {
+	values := maps.Clone(saved)
+	maps.Copy(values, s.setupValues)
+	s.setupValues = values
+	return &s
 }
 
 // stateSaver remembers a live trial's last state, with which the next shares its unchanged parts.

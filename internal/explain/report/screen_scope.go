@@ -65,6 +65,9 @@ func (r Result) untestedLines() []string {
 	if r.lacksOwnConsumer() {
 		parts = slices.Insert(parts, 0, "applied-once in your consumers, which init --consumer COMMAND adds")
 	}
+	if len(r.Routes) > 0 {
+		parts = append(parts, "a client that sends the request of a route again")
+	}
 	if r.Events > 1 {
 		parts = append(parts, "the loss of one of an order's events, because their number varies (event.when checks one kind)")
 	}

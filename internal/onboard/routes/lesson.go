@@ -25,8 +25,8 @@ type lesson struct {
 	*sample
 	route.Lesson
 	oldRows []route.OldRow
-	// session is [trial.Route.Session].
-	session []manifest.Request
+	// session and logins are those of [trial.Route].
+	session, logins []manifest.Request
 	// stateAtRest is the state before the request, once the work of the earlier ones is done.
 	stateAtRest *trial.State
 	whyFailed   string
@@ -40,14 +40,18 @@ type lesson struct {
 // takeLesson sends the request alone. If that does not work, it tries again with the request's session.
 func (p *playback) takeLesson(ctx context.Context, job sweep.RequestObserver, s sample) (*lesson, error) {
 	alone, err := p.tryLesson(ctx, job, s, nil)
-	if err != nil || alone.hasWorked() {
+	if err != nil || alone.hasWorked() && alone.isSilent() {
 		return alone, err
 	}
-	var session []manifest.Request
-	if session, s.request = withSession(s.request, s.earlierRequests); len(session) == 0 {
+	session := sessionOf(s.request, s.earlierRequests)
+	if len(session.earlier) == 0 {
 		return alone, nil
 	}
-	if l, err := p.tryLesson(ctx, job, s, session); err != nil || l.hasWorked() {
+	if s.request = session.request; alone.hasWorked() {
+		alone.request, alone.logins, alone.stateAtRest = s.request, session.earlier, alone.stateAtRest.WithValues(session.values)
+		return alone, nil
+	}
+	if l, err := p.tryLesson(ctx, job, s, session.earlier); err != nil || l.hasWorked() {
 		return l, err
 	}
 	return alone, nil

@@ -173,7 +173,7 @@ func (f *finder) add(name string, l *lesson) {
 		if r.Doubt != "" {
 			f.found.Doubts = append(f.found.Doubts, name+" "+r.Doubt)
 		}
-		l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session}
+		l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session, Logins: l.logins}
 		f.found.Judged = append(f.found.Judged, l.judged)
 	}
 }

@@ -26,25 +26,34 @@ type earlierRequest struct {
 	isRead, isDurable bool
 }
 
-// withSession returns the requests that have to come first, and the request with the values that those save. A request that has
-// committed or sent something is repeated only for a header, because the state has its rows already.
-func withSession(request manifest.Request, earlier []earlierRequest) (session []manifest.Request, _ manifest.Request) {
-	all, isAdjacent := []manifest.Request{request}, true
+// clientSession is a request with what its client has sent before.
+type clientSession struct {
+	// request takes the values that the earlier ones save, and values has those of the pass.
+	request manifest.Request
+	earlier []manifest.Request
+	values  map[string]string
+}
+
+// sessionOf finds the requests that have to come first. One that has committed or sent something is repeated only for a
+// credential, because the state has its rows already.
+func sessionOf(request manifest.Request, earlier []earlierRequest) clientSession {
+	all, values, isAdjacent := []manifest.Request{request}, map[string]string{}, true
 	for i, e := range slices.Backward(earlier) {
 		e.request.Save, e.request.Once = maps.Clone(e.request.Save), manifest.OncePerCustomer
-		isNeeded := e.supply(all, fmt.Sprint("answer", i))
-		if isAdjacent = isAdjacent && (e.isRead || !e.isDurable); isNeeded || isAdjacent && !e.isRead {
+		isNeeded := e.supply(all, fmt.Sprint("answer", i), values)
+		isAdjacent = isAdjacent && (e.isRead || !e.isDurable)
+		if isNeeded || isAdjacent && !e.isRead {
 			all = slices.Insert(all, 0, e.request)
 		}
 		if len(all) > maxSessionRequests {
 			break
 		}
 	}
-	return all[:len(all)-1], all[len(all)-1]
+	return clientSession{all[len(all)-1], all[:len(all)-1], values}
 }
 
 // supply makes the later requests take their values from this one's answer, and reports whether any does.
-func (e *earlierRequest) supply(later []manifest.Request, prefix string) (isNeeded bool) {
+func (e *earlierRequest) supply(later []manifest.Request, prefix string, values map[string]string) (isNeeded bool) {
 	isSent := func(text string) bool {
 		return slices.ContainsFunc(later, func(r manifest.Request) bool {
 			return strings.Contains(credentialsOf(r), text) || !e.isDurable && strings.Contains(r.HTTP+" "+r.Body, text)
@@ -57,7 +66,7 @@ func (e *earlierRequest) supply(later []manifest.Request, prefix string) (isNeed
 	for n, v := range e.exchange.IssuedValues() {
 		isToken := strings.ContainsAny(v.Value, "0123456789") || len(v.Value) >= minTokenLength
 		if name := fmt.Sprint(prefix, "_", n); isToken && (isSent(v.Value) || isSent(url.QueryEscape(v.Value))) {
-			e.request.Save[name] = v.Rule
+			e.request.Save[name], values[name] = v.Rule, v.Value
 			replaceInAll(later, strings.NewReplacer(v.Value, "{{.Saved."+name+"}}", url.QueryEscape(v.Value), "{{urlquery .Saved."+name+"}}"))
 		}
 	}

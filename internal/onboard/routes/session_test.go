@@ -27,15 +27,18 @@ func TestASessionRepeatsOnlyWhatNoStateHas(t *testing.T) {
 		{"an item just before", "/items", []earlierRequest{sent("/items", "{}", false)}},
 		{"an item of an earlier checkout", "", []earlierRequest{sent("/items", "{}", false), sent("/buy", "{}", true)}},
 	} {
-		session, request := withSession(checkout, c.earlier)
+		s := sessionOf(checkout, c.earlier)
+		if again, err := manifest.Expand(s.request.Headers["Authorization"], manifest.Addresses{Saved: s.values}); err != nil || again != checkout.Headers["Authorization"] {
+			t.Errorf("%s: the values of the pass give %q (%v)", c.name, again, err)
+		}
 		var got []string
-		for _, r := range session {
+		for _, r := range s.earlier {
 			got = append(got, strings.TrimPrefix(r.HTTP, "POST "))
 		}
-		if strings.Contains(request.HTTP, ".Saved.") {
+		if strings.Contains(s.request.HTTP, ".Saved.") {
 			got = append(got, "new path")
 		}
-		if strings.Contains(request.Headers["Authorization"], ".Saved.") {
+		if strings.Contains(s.request.Headers["Authorization"], ".Saved.") {
 			got = append(got, "new token")
 		}
 		if strings.Join(got, ", ") != c.want {

@@ -66,7 +66,7 @@ func (in *Init) databaseOfDump() hints.Database {
 	if !in.isGiven[Schema.Key()] || len(files) == 0 {
 		return hints.Database{}
 	}
-	const headBytes = 1024
+	const headBytes = 8 << 10
 	var head []byte
 	if file, err := os.Open(yamlfile.ResolvePath(in.dir, files[0])); err == nil { // the schema step reports a bad file
 		head, _ = io.ReadAll(io.LimitReader(file, headBytes))
@@ -83,7 +83,7 @@ func (in *Init) databaseOfDump() hints.Database {
 	return hints.Database{}
 }
 
-var serverVersionPattern = lazyregexp.New(`(?m)^-- Server version.*`)
+var serverVersionPattern = lazyregexp.New(`(?m)^-- Server version.*|(?i:\)\s*ENGINE\s*=\s*InnoDB)`)
 
 // useInstalledMySQL sets the kind for a service that does not show which of the two it runs on.
 func (in *Init) useInstalledMySQL(ctx context.Context, why string) error {

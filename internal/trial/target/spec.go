@@ -59,6 +59,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 		PipeStdin: usesStdio, PipeStdout: usesStdio, Guard: l.Guard, Secrets: l.secretsWith(a),
 		Env: append(environmentWithoutHarnessVars(), manifest.Environment(a)...),
 	}
+	s.Env = append(s.Env, ownPIDFile(*s)...)
 	if p.InContainer() { // a container inherits nothing from this machine
 		s.Dir, s.Env = p.Dir, manifest.Environment(a)
 	}
@@ -98,6 +99,14 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 		in.java = l.ClassArchives.Find(*s)
 	}
 	return err
+}
+
+// ownPIDFile returns a variable for a Rack application. Rails does not start while its folder has the pid file of another instance.
+func ownPIDFile(s proc.Spec) []string {
+	if _, err := os.Stat(filepath.Join(s.Dir, "config.ru")); err != nil {
+		return nil
+	}
+	return []string{"PIDFILE=" + strings.TrimSuffix(s.LogPath, ".log") + ".pid"}
 }
 
 // builtinRole returns the name and the settings of the harness's own implementation of the instance's role.

@@ -3,8 +3,11 @@ package target
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
 func TestFilesAreWrittenWhereTheyAreNotAsTheyAreToBe(t *testing.T) {
@@ -56,5 +59,17 @@ func TestFilesAreWrittenWhereTheyAreNotAsTheyAreToBe(t *testing.T) {
 	}
 	if text, err := os.ReadFile(at("its-own")); err != nil || string(text) != "kept" {
 		t.Errorf("what the instance wrote is %q: %v", text, err)
+	}
+}
+
+func TestOnlyARackApplicationGetsItsOwnPIDFile(t *testing.T) {
+	for file, want := range map[string]string{"config.ru": "PIDFILE=/logs/app.1.pid", "main.py": ""} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, file), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(ownPIDFile(proc.Spec{Dir: dir, LogPath: "/logs/app.1.log"}), " "); got != want {
+			t.Errorf("beside %s, got %q", file, got)
+		}
 	}
 }
