@@ -159,14 +159,7 @@ func (c *initCommand) run(cmd *cobra.Command, _ []string) (verdict properties.Ve
 		}
 	}
 	if c.startsNothing || !canStart {
-		if c.service.Prepare(false); c.service.HasList() {
-			c.service.TakeListUnseen()
-		}
-		if _, err := c.writeManifest(path); err != nil {
-			return "", err
-		}
-		c.linePrinter.printLineToPaste("next", c.serverFlags.nextCommand("doctor", path))
-		return properties.Pass, nil
+		return c.writeUnseenManifest(path)
 	}
 	return c.startServersAndWatch(ctx, o, path)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/docs"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // manifestPath returns the path where init will write the manifest. It returns an error if that file exists and
@@ -75,4 +76,16 @@ func (c *initCommand) keepLogs(from, to string) {
 		return
 	}
 	c.linePrinter.printLineToPaste("logs", to)
+}
+
+// writeUnseenManifest writes only what the flags and the folder say.
+func (c *initCommand) writeUnseenManifest(path string) (properties.Verdict, error) {
+	if c.service.Prepare(false); c.service.HasList() {
+		c.service.TakeListUnseen()
+	}
+	if _, err := c.writeManifest(path); err != nil {
+		return "", err
+	}
+	c.linePrinter.printLineToPaste("next", c.serverFlags.nextCommand("doctor", path))
+	return properties.Pass, nil
 }

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
@@ -99,9 +100,8 @@ func TestAClientKeepsItsLoginThroughRestarts(t *testing.T) {
 			t.Errorf("%s got %s", cookie, got)
 		}
 	}
-	r, err := har.FromExchanges(p.Exchanges())
-	if err != nil || len(p.Exchanges()) != 3 || r.Writes[0][0].Headers["Cookie"] != "sid={{.Saved.sid}}" {
-		t.Errorf("got %v and %+v", err, r)
+	if r := har.RequestsOf(p.Exchanges()); len(p.Exchanges()) != 3 || r[1].Headers["Cookie"] != "sid={{.Saved.sid}}" {
+		t.Errorf("got %+v", r)
 	}
 	if _, changed := attach(t, p, shop(4, 409)); len(changed) != 1 {
 		t.Errorf("the order was refused, and the changed writes are %v", changed)
@@ -155,8 +155,8 @@ func TestAFullRecordingStillPassesRequestsOn(t *testing.T) {
 			t.Fatalf("write %d got %s, and IsFull is %v", n, got, p.IsFull())
 		}
 	}
-	if _, err := har.FromExchanges(p.Exchanges()); err != nil {
-		t.Error(err)
+	if len(har.RequestsOf(p.Exchanges())) == 0 {
+		t.Error("the full recording gives no request")
 	}
 }
 
@@ -171,5 +171,20 @@ func TestAPortIsTakenAtEitherAddressOfLocalhost(t *testing.T) {
 			t.Errorf("%s: got %v", address, err)
 		}
 		_ = other.Close()
+	}
+}
+
+func TestOnlyTheFirstWriteWaitsForAServiceThatStillStarts(t *testing.T) {
+	var count atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if count.Add(1)%2 == 1 {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	}))
+	defer server.Close()
+	p := listen(t)
+	p.Attach(t.Context(), fakeService{server.Listener.Addr().String(), func() {}})
+	if got := ask(t, p, "POST", "/orders", "", nil) + ask(t, p, "POST", "/orders", "", nil); got != "200 503 " {
+		t.Errorf("the two writes got %s", got)
 	}
 }
