@@ -99,7 +99,7 @@ func (run *serviceRun) judgeRoute(ctx context.Context, index int) (violated []st
 
 // judgeRoutes returns the shapes of the routes, each with its verdict. A wrong or unknown verdict is an error.
 func (s Service) judgeRoutes(ctx context.Context, dir string) (reached []string, _ error) {
-	defer os.RemoveAll(dir)
+	defer func() { _ = os.RemoveAll(dir) }()
 	run, err := s.plan(ctx, dir)
 	if err != nil {
 		return nil, err

@@ -18,11 +18,11 @@ import (
 // maxRequestsForOrder limits such a list, because each request is tried on several orders.
 const maxRequestsForOrder = 30
 
-var partsOfOrder = []Part{Committed, Pending, EventOrder, EventID}
+func partsOfOrder() []Part { return []Part{Committed, Pending, EventOrder, EventID} }
 
 // NeedsOrder reports whether an order is to be tried before routes: a flag describes one, or there is no message that a route could owe.
 func (in *Init) NeedsOrder() bool {
-	isDescribed := slices.ContainsFunc(partsOfOrder, func(p Part) bool { return in.isGiven[p.Key()] })
+	isDescribed := slices.ContainsFunc(partsOfOrder(), func(p Part) bool { return in.isGiven[p.Key()] })
 	return !in.hasTriedOrder && (isDescribed || in.destination().IsAbsent)
 }
 

@@ -59,7 +59,7 @@ func (in *Init) dropKeysOfOrder() {
 	m.App.Place, m.Committed, m.Pending, m.Event = nil, "", "", manifest.EventRules{}
 	delete(in.Draft.Notes, Request.Key())
 	delete(in.Draft.Notes, operationsKey)
-	for _, part := range partsOfOrder {
+	for _, part := range partsOfOrder() {
 		if delete(in.Draft.Notes, part.Key()); in.isGiven[part.Key()] {
 			in.Tell(string(RoutesKey), "--"+string(part)+" is not used, because routes are judged by the commit log and the messages themselves.")
 		}
