@@ -13,9 +13,13 @@ type RowChange struct {
 	Table string
 	// Column and Value belong to [SetsColumn]. Without a value, any change of the column counts.
 	Column, Value string
-	// OrderColumn holds the order's name, or the key of its row.
+	// OrderColumn holds the order's name, or the key of its row. With Through, it holds the value of that column instead.
 	OrderColumn string
+	Through     RowLink
 }
+
+// RowLink is a row between an order and a changed row, as in "through shipments.id by order_id". It may be zero.
+type RowLink struct{ Table, Column, OrderColumn string }
 
 // RowChangeKind is the first word of a [RowChange].
 type RowChangeKind string
@@ -27,7 +31,7 @@ const (
 	SetsColumn RowChangeKind = "set"
 )
 
-var rowChangePattern = lazyregexp.New(`^(insert|delete|set) ([^\s.]+)(?:\.([^\s.]+)(?: = (.+))?)? by (\S+)$`)
+var rowChangePattern = lazyregexp.New(`^(insert|delete|set) ([^\s.]+)(?:\.([^\s.]+)(?: = (.+?))?)? by (\S+)(?: through ([^\s.]+)\.(\S+) by (\S+))?$`)
 
 // ParseRowChange undoes [RowChange.String]. It takes any other text for the name of a table.
 func ParseRowChange(text string) (_ RowChange, isLongForm bool) {
@@ -35,7 +39,7 @@ func ParseRowChange(text string) (_ RowChange, isLongForm bool) {
 	if parts == nil || (RowChangeKind(parts[1]) == SetsColumn) != (parts[3] != "") {
 		return RowChange{Table: text}, false
 	}
-	return RowChange{Kind: RowChangeKind(parts[1]), Table: parts[2], Column: parts[3], Value: parts[4], OrderColumn: parts[5]}, true
+	return RowChange{Kind: RowChangeKind(parts[1]), Table: parts[2], Column: parts[3], Value: parts[4], OrderColumn: parts[5], Through: RowLink{parts[6], parts[7], parts[8]}}, true
 }
 
 // String returns the change as a manifest has it.
@@ -47,7 +51,11 @@ func (c RowChange) String() string {
 	if c.Value != "" {
 		subject += " = " + c.Value
 	}
-	return fmt.Sprintf("%s %s by %s", c.Kind, subject, c.OrderColumn)
+	text := fmt.Sprintf("%s %s by %s", c.Kind, subject, c.OrderColumn)
+	if link := c.Through; link.Table != "" {
+		text += fmt.Sprintf(" through %s.%s by %s", link.Table, link.Column, link.OrderColumn)
+	}
+	return text
 }
 
 // Matches compares two versions of a row, which have their values by column. A row that does not exist is nil.

@@ -34,13 +34,42 @@ func (r *Reader) countInLog(ctx context.Context, operation, changes string) (map
 		return nil, err
 	}
 	_, printed, err := c.readWithValues(ctx)
+	if err != nil {
+		return nil, err
+	}
 	rows, counts := slices.Concat(printed...), map[string]int{}
+	names := namesInMatchingRows(change, rowsOfTables(rows, tables), keys)
+	if link := change.Through; link.Table != "" {
+		if tables, err = c.namesInLog(ctx, link.Table); err != nil {
+			return nil, err
+		}
+		names = namesThrough(link, names, rowsOfTables(rows, tables))
+	}
 	orderByKey := ordersByKey(rows, c.OrderTable, keys[c.OrderTable])
-	rows = lists.Keep(rows, func(row outboxrow.Change) bool { return slices.Contains(tables, row.Table) })
-	for _, name := range namesInMatchingRows(change, rows, keys) {
+	for _, name := range names {
 		counts[cmp.Or(orderByKey[name], r.orderOfValue(name))]++
 	}
-	return counts, err
+	return counts, nil
+}
+
+func rowsOfTables(rows []outboxrow.Change, tables []string) []outboxrow.Change {
+	return lists.Keep(rows, func(row outboxrow.Change) bool { return slices.Contains(tables, row.Table) })
+}
+
+// namesThrough replaces each value by the order's column of the link's row that has had it.
+func namesThrough(link manifest.RowLink, values []string, rows []outboxrow.Change) (names []string) {
+	nameByValue := map[string]string{}
+	for _, row := range rows {
+		if held := valuesAfter(row, nil); held[link.OrderColumn] != "" {
+			nameByValue[held[link.Column]] = held[link.OrderColumn]
+		}
+	}
+	for _, value := range values {
+		if name := nameByValue[value]; name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // countCallsThatChanged returns for each order how many calls of an operation have changed a row of the tables.

@@ -78,3 +78,14 @@ func TestOneChangeIsCountedForTheOrderOfItsRow(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangeFindsItsOrderThroughAnotherRow(t *testing.T) {
+	const text = "set scans.state = read by parcel_id through parcels.id by ref"
+	change, _ := manifest.ParseRowChange(text)
+	parcels := []outboxrow.Change{
+		outboxrow.NewChange(outboxrow.Insert, "parcels", "parcels", "id[integer]:7 ref[text]:'o2'"), outboxrow.NewChange(outboxrow.Delete, "parcels", "parcels", "id[integer]:7"),
+	}
+	if got := strings.Join(namesThrough(change.Through, []string{"7", "8"}, parcels), " "); got != "o2" || change.String() != text || change.Value != "read" {
+		t.Errorf("%+v gives %q", change, got)
+	}
+}

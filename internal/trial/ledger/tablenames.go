@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -19,16 +20,14 @@ func (r *Reader) CheckTablesOfOperations(ctx context.Context, m manifest.Manifes
 	}
 	for _, operation := range m.OperationNames() {
 		change, _ := manifest.ParseRowChange(m.Operations[operation].Changes)
-		table := change.Table
-		if table == "" {
-			continue
-		}
-		names, err := r.Commits.namesInLog(ctx, table)
-		if err != nil {
-			return err
-		}
-		if len(names) == 0 {
-			return r.missingTableError(ctx, manifest.OperationKey(operation)+".changes", table)
+		for _, table := range lists.Keep([]string{change.Table, change.Through.Table}, func(table string) bool { return table != "" }) {
+			names, err := r.Commits.namesInLog(ctx, table)
+			if err != nil {
+				return err
+			}
+			if len(names) == 0 {
+				return r.missingTableError(ctx, manifest.OperationKey(operation)+".changes", table)
+			}
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -71,7 +72,7 @@ func (st *Study) decidingChange(operation string, others []string) (_ lastingCha
 	return best(changes, func(c lastingChange) []bool {
 		isOwn, isContent := c.first.Definition == st.orders.Table, !bookkeepingColumn.MatchString(c.Column)
 		return []bool{
-			isContent, !st.isMadeByAny(c, others), isOwn, isOwn || !sideTablePattern.MatchString(c.Table),
+			isContent, !st.isMadeByAny(c, others), c.Through.Table == "", isOwn, isOwn || !sideTablePattern.MatchString(c.Table),
 			c.isState() && stateColumnPattern.MatchString(c.Column), st.seen.isWithOutboxRow(c.first), c.Column == "", c.isState(),
 		}
 	})
@@ -113,14 +114,17 @@ func (st *Study) differences(t *Table, order *Timeline, before, after *rowVersio
 		return nil
 	}
 	row := cmp.Or(after, before)
+	var through manifest.RowLink
 	orderColumn, isOfOrder := st.columnOfOrder(t, order, row)
 	if !isOfOrder {
-		return nil
+		if orderColumn, through = st.linkToOrder(t, order, row); orderColumn == "" {
+			return nil
+		}
 	}
 	var changes []manifest.RowChange
 	old, current := before.values(), after.values()
 	try := func(kind manifest.RowChangeKind, column, value string) {
-		if c := (manifest.RowChange{Kind: kind, Table: t.BareName, Column: column, Value: value, OrderColumn: orderColumn}); c.Matches(old, current) {
+		if c := (manifest.RowChange{Kind: kind, Table: t.BareName, Column: column, Value: value, OrderColumn: orderColumn, Through: through}); c.Matches(old, current) {
 			changes = append(changes, c)
 		}
 	}
@@ -150,6 +154,40 @@ func (st *Study) columnOfOrder(t *Table, order *Timeline, row *rowVersion) (_ st
 	}), func(column string) []bool {
 		return []bool{order.isNamedBy(row.value(column)), !slices.Contains(t.Key, column)}
 	})
+}
+
+// linkToOrder returns a column whose value a row of this order has too, and no row of another one. The column is empty if there is none.
+func (st *Study) linkToOrder(t *Table, order *Timeline, row *rowVersion) (string, manifest.RowLink) {
+	const minLength = 5 // each sequence has a range of its own, so a shorter value is no key
+	for _, column := range slices.Sorted(maps.Keys(row.cells)) {
+		c := row.cells[column]
+		if len(c.value) < minLength || !canBeID(outboxrow.Column{Type: c.sqlType, Value: c.value}) {
+			continue
+		}
+		for _, between := range lists.Keep(st.businessTables, func(other *Table) bool { return other != t }) {
+			link := st.linkIn(between, order, c.value)
+			if link.Table != "" && (slices.Contains(t.Unique, column) || slices.Contains(between.Unique, link.Column)) {
+				return column, link
+			}
+		}
+	}
+	return "", manifest.RowLink{}
+}
+
+// linkIn returns the zero value unless the table has the value, and only in rows of the order.
+func (st *Study) linkIn(t *Table, order *Timeline, value string) (link manifest.RowLink) {
+	for _, row := range st.log.rowsByTable[t] {
+		for _, v := range row.versions {
+			for _, column := range lists.Keep(slices.Sorted(maps.Keys(v.cells)), func(column string) bool { return v.value(column) == value }) {
+				orderColumn, isOfOrder := st.columnOfOrder(t, order, v)
+				if !isOfOrder {
+					return manifest.RowLink{}
+				}
+				link = manifest.RowLink{Table: t.BareName, Column: column, OrderColumn: orderColumn}
+			}
+		}
+	}
+	return link
 }
 
 // isSameInEveryTrial is false for a date or an id, which two orders share only by chance.

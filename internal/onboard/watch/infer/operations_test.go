@@ -178,3 +178,16 @@ func TestOnlyOperationsThatReachOneStateShareAChange(t *testing.T) {
 		}
 	}
 }
+
+func TestALateChangeOfARowThatLacksTheOrdersName(t *testing.T) {
+	for _, c := range []struct{ placed, late, want string }{
+		{"INSERT parcels id[bigint]:CHILD order_id[bigint]:ROW", "INSERT scans id[bigint]:FRESH parcel_id[bigint]:CHILD", "insert scans by parcel_id through parcels.id by order_id"},
+		{"UPDATE orders ORDER bill_id[bigint]:CHILD", "INSERT bills id[bigint]:CHILD", "insert bills by id through orders.bill_id by ref"},
+		{"UPDATE orders ORDER shop_id[bigint]:700000", "INSERT visits id[bigint]:FRESH shop_id[bigint]:700000", ""},
+	} {
+		study, _ := play(t, scripted{name: manifest.OperationPlace, lines: []string{placeRow, c.placed}}, scripted{name: "ship", lines: []string{"answer", c.late}})
+		if got := study.ChangesOf("ship", nil); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
