@@ -36,7 +36,8 @@ func (in *Init) ChooseDatabase(ctx context.Context, given databases.Kind, binDir
 	if sign.Kind == "" || in.Folder.Database.IsExact && databases.Of(sign.Kind).Dialect == in.Folder.Dialect {
 		sign = in.Folder.Database
 	}
-	if ofDump := in.databaseOfDump(); ofDump.Kind != "" && (!sign.IsExact || databases.Of(sign.Kind).Dialect != databases.Of(ofDump.Kind).Dialect) {
+	ofDump := in.databaseOfDump()
+	if saysMore := ofDump.IsExact || !sign.IsExact || databases.Of(sign.Kind).Dialect != databases.Of(ofDump.Kind).Dialect; ofDump.Kind != "" && saysMore {
 		sign = ofDump
 	}
 	switch in.isGiven[databaseKindKey] = given != ""; {

@@ -108,7 +108,11 @@ func TestADumpNamesItsDatabase(t *testing.T) {
 		"--\n-- PostgreSQL database dump\n":                       databases.Postgres,
 		"-- moved here from MariaDB\n":                            databases.Postgres,
 	} {
-		in := preparedInit(t, true, map[string]string{"dump.sql": head + "CREATE TABLE t (id int);"})
+		files := map[string]string{"dump.sql": head + "CREATE TABLE t (id int);"}
+		if want == databases.MariaDB { // its owner does not use that file
+			files["compose.yaml"] = "services: {db: {image: 'mysql:8'}}"
+		}
+		in := preparedInit(t, true, files)
 		if err := errors.Join(in.Set(Schema, "dump.sql"), in.ChooseDatabase(t.Context(), "", "")); err != nil || in.Database().Kind != want {
 			t.Errorf("%q gives %s (%v), want %s", head, in.Database().Kind, err, want)
 		}

@@ -213,7 +213,7 @@ func (r *reader) proposePackageScripts() {
 	for _, file := range r.files(`^([^/]+/){0,2}package\.json$`) {
 		dir := path.Dir(file)
 		names := slices.Sorted(maps.Keys(r.scripts(dir)))
-		for _, pattern := range []string{`^(start|serve|relay|worker|outbox|publisher|consumer)`, `:start(:prod)?$`, `^dev($|:)`} {
+		for _, pattern := range []string{`^(start|serve($|r$|[:-])|relay|worker|outbox|publisher|consumer)`, `:start(:prod)?$`, `^dev($|:)`} {
 			for _, name := range names {
 				if r.matches(pattern, name) {
 					r.launchIn(dir, path.Join(dir, name), r.source(file, `"scripts"`, `"`+name+`"`)).propose([]string{"npm", "run", name}, false)

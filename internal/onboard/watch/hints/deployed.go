@@ -16,7 +16,7 @@ type Deployed struct {
 	IsTool bool
 }
 
-const developmentJobName = `(?i)^release$|(^|[_-])(seed(er)?|tests?|e2e|lint|build|debug|frontend|ui|bench|loadgen)$`
+const developmentJobName = `(?i)^release$|(^|[_-])(seed(er)?|tests?|e2e|lint|build|debug|frontend|ui|flower|bench|loadgen)$`
 
 // noteDeployed keeps the first process of each name, because a later file usually has a variant of it.
 func (l *launch) noteDeployed(p Proposal) {

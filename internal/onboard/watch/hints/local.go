@@ -128,6 +128,10 @@ func (l *launch) followShell(args []string) {
 // followPackageScript leaves out the package manager, which would add its own start to each of a trial.
 func (l *launch) followPackageScript(words []string) {
 	args := slices.DeleteFunc(slices.Clone(words[1:]), func(word string) bool { return word == "run" || word == "--" })
+	if i := slices.IndexFunc(args, func(word string) bool { return l.matches(`^(--prefix|--cwd|--dir|-C)$`, word) }); i >= 0 && i+1 < len(args) {
+		l.changeDir(args[i+1])
+		words, args = append(words[:1:1], slices.Concat([]string{"run"}, args[:i], args[i+2:])...), slices.Delete(args, i, i+2)
+	}
 	if len(args) == 0 {
 		return
 	}
@@ -316,6 +320,8 @@ func (l *launch) withoutReloading(words []string) []string {
 				return []string{"node", main}
 			}
 		}
+	case program == "nodemon" && len(words) == 1: // both take the main file of package.json
+		return []string{"node", "."}
 	case program == "nodemon" && path.Ext(last) == ".js":
 		return []string{"node", last}
 	case l.matches(`^(nodemon|ts-node-dev|tsnd)$`, program) && l.matches(`^\S+\.ts$`, last):

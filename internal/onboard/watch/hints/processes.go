@@ -191,7 +191,12 @@ func (r *reader) rankStarts() {
 		hasOutbox[r.projectOf(file, dependencyFile)] = true
 	}
 	score := func(p Proposal) (n int) {
-		for _, isMet := range []bool{hasOutbox[p.home], !r.matches(`report|notif|analytic|query`, p.name), p.IsDeployed, p.InactiveProfiles == nil, r.matches(`order|producer`, p.name), r.matches(`(^|[_-])(api|app|web|server|backend)($|[_-])`, path.Base(p.name)), p.Port != 0} {
+		// All services of one image have its port, so that says least.
+		takesRequests := p.PublishedPort != 0 || r.matches(webServer, r.subject(p.Command))
+		for _, isMet := range []bool{
+			hasOutbox[p.home], !r.matches(`report|notif|analytic|query`, p.name), p.IsDeployed, p.InactiveProfiles == nil, r.matches(`order|producer`, p.name),
+			r.matches(`(^|[_-])(api|app|web|server|backend)($|[_-])`, path.Base(p.name)), takesRequests, p.Port != 0,
+		} {
 			if n *= 2; isMet {
 				n++
 			}

@@ -58,6 +58,13 @@ func TestACommandOfAContainerRunsInTheFolder(t *testing.T) {
 			"compose.yaml": "services:\n  api: {build: ., command: npm run check}", "Dockerfile": "FROM node\nCOPY . .",
 			"package.json": `{"scripts":{"check":"jest --ci","api:start":"node api.js"}}`, "api.js": "",
 		},
+		"uvicorn shop:app | 8000": {
+			"compose.yaml": "services:\n  beat: {build: ., command: celery beat}\n  django: {build: ., command: 'uvicorn shop:app'}", "Dockerfile": "FROM python\nEXPOSE 8000",
+		},
+		"cd back && node . | 0": {
+			"package.json":      `{"scripts":{"server:console":"repl","server:start":"npm start --prefix back"}}`,
+			"back/package.json": `{"main":"app.js","scripts":{"start":"nodemon"}}`,
+		},
 		"./api | 0 | relay ./relay":       {"Procfile": "web: docker compose run migrate; ./api & ./relay"},
 		"sh -c './api $DATABASE_URL' | 0": {"Procfile": "web: ./api $DATABASE_URL"},
 		"":                                {"Dockerfile": "FROM a\nCOPY . .\nCMD ./loop.sh", "loop.sh": "./loop.sh <(a) $(b)\n./loop.sh"},
