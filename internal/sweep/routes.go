@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
@@ -217,12 +218,18 @@ func (r *Run) addRoutes(out *report.Result) {
 			cellsByRoute[c.Scenario.Route]++
 		}
 	}
+	var relays []string
 	for _, route := range r.routes.Judged {
+		if route.HasRelay() {
+			relays = lists.AppendNew(relays, route.Relay())
+		}
 		entry, why := route.Entry(), r.whyLeftOut(plan.RunOfRoute(route.Name))
 		if cellsByRoute[route.Name] == 0 && r.hasTriedAllFaults(*out) {
 			why = cmp.Or(why, "no fault fired during its request")
 		}
-		out.Routes = append(out.Routes, report.Route{Name: route.Name, Decides: entry.Decides, Owes: entry.Owes, Cells: cellsByRoute[route.Name], WhyUnjudged: why, LeftOut: route.LeftOut})
+		out.Routes = append(out.Routes, report.Route{
+			Name: route.Name, Decides: entry.Decides, Owes: entry.Owes, Cells: cellsByRoute[route.Name], Relay: slices.Index(relays, route.Relay()) + 1, WhyUnjudged: why, LeftOut: route.LeftOut,
+		})
 	}
 	for _, u := range r.routes.Unjudged {
 		out.Routes = append(out.Routes, report.Route{Name: u.Name, WhyUnjudged: u.Why})

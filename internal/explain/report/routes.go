@@ -16,6 +16,8 @@ type Route struct {
 	Owes    []string `json:"owes,omitempty"`
 	// Cells counts the exercised cells. Those of a relay count for one of its routes.
 	Cells int `json:"cells"`
+	// Relay is the same number for the routes that share the faults of a relay. It is 0 for a route without one.
+	Relay int `json:"relay,omitempty"`
 	// WhyUnjudged is set if the route has no verdict.
 	WhyUnjudged string `json:"why_unjudged,omitempty"`
 	// LeftOut names what follows from the request, and is not judged.
@@ -39,7 +41,7 @@ func mergeRoutes(parts []Result) (merged []Route) {
 func (r Route) plus(other Route) Route {
 	r.Cells, r.WhyUnjudged = r.Cells+other.Cells, cmp.Or(r.WhyUnjudged, other.WhyUnjudged)
 	if len(r.Owes) == 0 {
-		r.Decides, r.Owes = other.Decides, other.Owes
+		r.Decides, r.Owes, r.Relay = other.Decides, other.Owes, other.Relay
 	}
 	r.LeftOut = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.LeftOut, other.LeftOut))))
 	return r

@@ -62,3 +62,13 @@ func TestMergedRoutesAreShown(t *testing.T) {
 		expect(text, "POST /b: lost", "6 faults", "POST /e (it varies)", "PUT /quiet", "POST /d: a file", "batches and races")
 	}
 }
+
+func TestABugOfARelayMarksEachOfItsRoutes(t *testing.T) {
+	for cause, want := range map[string]string{"marked-before-publish": "its relay, lost", "no-outbox-row": "no bug seen"} {
+		r := resultWithLossIn(killOfApp, cause, "POST /a")
+		r.Routes = []Route{{Name: "POST /a", Cells: 1, Relay: 1}, {Name: "POST /b", Cells: 1, Relay: 1}, {Name: "POST /c", Cells: 1, Relay: 2}}
+		if shown := r.showRoutes(); shown[0].Verdict != "lost" || shown[1].Verdict != want || shown[2].Verdict != "no bug seen" {
+			t.Errorf("%s: got %+v", cause, shown)
+		}
+	}
+}

@@ -27,8 +27,11 @@ func withRoute(route, text string) string {
 
 func (r Result) showRoutes() (list []shownRoute) {
 	for _, route := range r.Routes {
-		violation := r.describeWorstViolationIn(route.Name)
+		violation := describeWorst(r.findingsIn(route.Name))
 		isJudged := route.WhyUnjudged == "" && (route.Cells > 0 || violation != "")
+		if shared := describeWorst(r.findingsInRelayOf(route)); violation == "" && shared != "" {
+			violation = "its relay, " + shared
+		}
 		verdict := "no bug seen" // some of its trials may be missing, or have no verdict
 		if !isJudged {
 			verdict = "not judged"
@@ -53,9 +56,18 @@ func (r Result) findingsIn(route string) (list []Finding) {
 	return slices.DeleteFunc(list, func(f Finding) bool { return f.Route != route || f.severity() == onlyInforms })
 }
 
-// describeWorstViolationIn returns a text such as "lost: payments.py:41", or "".
-func (r Result) describeWorstViolationIn(route string) string {
-	found := r.findingsIn(route)
+// findingsInRelayOf returns what the faults of a route's relay have shown, with whichever route they were tried.
+func (r Result) findingsInRelayOf(route Route) (list []Finding) {
+	for _, other := range r.Routes {
+		if route.Relay != 0 && other.Relay == route.Relay {
+			list = append(list, r.findingsIn(other.Name)...)
+		}
+	}
+	return slices.DeleteFunc(list, func(f Finding) bool { return !IsInRelay(f.sighting().Sighting) })
+}
+
+// describeWorst returns a text such as "lost: payments.py:41", or "".
+func describeWorst(found []Finding) string {
 	if len(found) == 0 {
 		return ""
 	}
