@@ -113,9 +113,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.health = nemesis.NewHealth(t.recorder, t.instances, t.notes.CollectErrorInDryRun)
 	g := t.instances
 	g.Board, g.Health, g.HasFaults, g.Log = t.proxyBoard, t.health, t.limits.HasFaults, l.Log
-	if manifest.HasOnlyRoutes(l.Target.Manifest) {
-		g.CountChanges = t.countChanges
-	}
+	g.CountChanges, g.RepeatsEarlyRequest = t.countChanges, manifest.HasOnlyRoutes(l.Target.Manifest)
 	g.OnLaunch = func(id faults.Instance, pid int) { j.startMonitor.observeLaunch(t, id, pid) }
 	g.LastStartProgress = func(id faults.Instance) time.Duration {
 		return recorder.Ask(t.recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().LastStartProgress(id) })

@@ -55,6 +55,12 @@ func (a Attempt) IsToDatabase() bool {
 	return a.Protocol == ProtocolPostgres || a.Protocol == ProtocolMySQL
 }
 
+// IsToStore reports whether the client speaks to a server that keeps data for it, which a database and a broker do.
+func (a Attempt) IsToStore() bool {
+	_, isBroker := brokers.Find(func(d brokers.Descriptor) bool { return Protocol(d.Kind) == a.Protocol && !d.IsFinal })
+	return isBroker || a.IsToDatabase()
+}
+
 // IsTelemetry goes by the ports of OpenTelemetry, Datadog, Zipkin and Jaeger. Their exporters often connect before a broker's client does.
 func IsTelemetry(a Attempt) bool {
 	return slices.Contains([]int{4317, 4318, 8126, 9411, 14268}, a.Port)

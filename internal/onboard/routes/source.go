@@ -72,7 +72,7 @@ func (s source) runCommand(ctx context.Context, app service) error {
 	var output lastLines
 	spec := proc.Spec{Name: "requests.run", Argv: call.Argv, Dir: s.CommandDir(manifest.Command{Dir: s.Requests.Dir}), Guard: s.session.Guard, OnLine: output.add}
 	if s.Isolate {
-		if err := proxy.ShareDatabase(ctx, s.session.RoleCommand, &spec); err != nil {
+		if err := proxy.ShareServers(ctx, s.session.RoleCommand, &spec); err != nil {
 			return err
 		}
 	}

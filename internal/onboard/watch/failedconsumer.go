@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -18,26 +19,28 @@ func (f *Findings) failsOnEvents(key string) bool {
 	return !f.isComplete || f.EffectsByProgram[key].AreCallsInVain
 }
 
-// suggestRealAnswer adds to the fix for such a consumer if it has called one of init's stubs.
+// suggestRealAnswer replaces the fix for a failed process that has called one of init's stubs.
 func (in *Init) suggestRealAnswer(f *Findings) {
-	if !f.failsOnEvents(f.FailedProgram) {
-		return
+	if advice := in.adviceOnStub(f.Attempts, f.FailedProgram); advice != "" {
+		f.Failure.Fix = advice + "; otherwise look for an error in its log"
 	}
-	for _, a := range f.Attempts {
-		name := in.httpStubAt(a.Addr())
-		if name == "" || a.Role != f.FailedProgram {
-			continue
+}
+
+// adviceOnStub returns "" unless the program has called a stub, whose answer it may have needed.
+func (in *Init) adviceOnStub(attempts []isolate.Attempt, program string) string {
+	for _, a := range attempts {
+		if name := in.httpStubAt(a.Addr()); name != "" && a.Role == program {
+			return fmt.Sprintf("it got an empty answer from %s; if it needs a real one, give a mock or that server with --service '%d=COMMAND', or write %s.answer",
+				a.Addr(), a.Port, faults.DestinationNamed(name))
 		}
-		f.Failure.Fix = fmt.Sprintf("it got an empty answer from %s; if it needs a real one, give a mock with --service '%d=COMMAND', or write %s.answer; otherwise look for an error in its log",
-			a.Addr(), a.Port, faults.DestinationNamed(name))
-		return
 	}
+	return ""
 }
 
 // httpStubAt returns the name of the destination that accepts any request to the address, or "".
 func (in *Init) httpStubAt(addr string) string {
 	for _, name := range manifest.DestinationNames(in.Draft.Manifest) {
-		if d := in.Draft.Manifest.Destinations[name]; d.Address == addr && brokers.Of(d.Kind).IsWebEndpoint {
+		if d := in.Draft.Manifest.Destinations[name]; d.Address == addr && brokers.Of(d.Kind).IsWebEndpoint && d.Answer.Service == "" {
 			return name
 		}
 	}

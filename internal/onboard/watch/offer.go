@@ -3,6 +3,7 @@ package watch
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/capture"
@@ -168,17 +170,30 @@ func (o *offer) explainUnusable() error {
 		return nil
 	}
 	exchanges := r.proxy.Exchanges()
-	if len(exchanges) == 0 {
+	if len(exchanges) == 0 && o.requestCount > 0 {
+		return RecordError{fmt.Errorf("the service answered no request before its client gave up; this is %s", o.app.LogTail())}
+	} else if len(exchanges) == 0 {
 		return RecordError{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port", r.proxy.Port)}
 	}
 	if i := slices.IndexFunc(exchanges, hasFailed); i >= 0 {
-		return RecordError{fmt.Errorf("%w\n  The service answered %s. Its log ends with:\n%s", unusable, describeExchange(exchanges[i]), o.app.LogTail())}
+		if advice := r.in.adviceOnStub(o.live.Instances.Attempts(), manifest.RoleApp); advice != "" {
+			unusable = errors.New("no write of the service has worked: " + advice)
+		}
+		return RecordError{fmt.Errorf("%w\n  The service answered %s, and this is %s", unusable, describeExchange(exchanges[i]), o.app.LogTail())}
 	}
 	return RecordError{unusable}
 }
 
 // Dial implements [capture.Service].
 func (o *offer) Dial(ctx context.Context) (net.Conn, error) { return o.app.Dial(ctx) }
+
+// DialLike implements [capture.Service].
+func (o *offer) DialLike(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
+	return o.app.DialLike(ctx, a)
+}
+
+// CountChanges implements [capture.Service].
+func (o *offer) CountChanges() int { return o.app.CountChanges() }
 
 // Watch implements [capture.Service]. It prints the request, or ends this start if another might serve the request better.
 func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
@@ -304,9 +319,4 @@ func withoutTokens(uri string) string {
 		}
 		return word
 	})
-}
-
-// DialDatabase serves [capture.Proxy.ShareDatabase].
-func (o *offer) DialDatabase(ctx context.Context) (net.Conn, error) {
-	return o.live.Instances.Get(faults.App.Instance(0)).DialDatabase(ctx)
 }

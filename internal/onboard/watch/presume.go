@@ -61,7 +61,9 @@ func (in *Init) revise(ctx context.Context, f *Findings) (why string, err error)
 	if why, err = in.adapt(ctx, f); why != "" || err != nil {
 		return why, err
 	}
-	in.suggestRealAnswer(f)
+	if f.failsOnEvents(f.FailedProgram) {
+		in.suggestRealAnswer(f)
+	}
 	return in.withdrawAddresses(f), nil
 }
 

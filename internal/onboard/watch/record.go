@@ -53,9 +53,9 @@ type Recorder struct {
 	passesFailures bool
 	printing       sync.Mutex
 	// hasEnded means that no client sends any more. A later start only gets the recorded requests.
-	hasEnded           atomic.Bool
-	hasRepeatedCommand bool
-	untriedRelays      []hints.Proposal
+	hasEnded       atomic.Bool
+	commandRepeats int
+	untriedRelays  []hints.Proposal
 
 	// These fields hold the result of [Recorder.Record].
 	exchanges   []har.Exchange
@@ -160,7 +160,7 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings,
 		in.Draft.Manifest.Setup = found.Setup
 	}
 	if in.takeServers(found); found.Failure != nil {
-		if in.adviseOnEmptyAnswer(found); found.LogsDir != "" && r.maskLogs(found.LogsDir) != nil {
+		if in.suggestRealAnswer(found); found.LogsDir != "" && r.maskLogs(found.LogsDir) != nil {
 			found.LogsDir = "" // so they are not kept
 		}
 		return found, nil
@@ -261,15 +261,16 @@ func (r *Recorder) record(ctx context.Context, start starter) (*Findings, error)
 			r.tell(LabelRetry, "The command may have failed because the service was restarted, so it runs once more.")
 			r.proxy.Forget()
 			r.hasEnded.Store(false)
-			r.command, r.offerCount, r.hasRepeatedCommand = nil, 0, true
+			r.command, r.offerCount, r.commandRepeats = nil, 0, r.commandRepeats+1
 		default:
 			return found, nil
 		}
 	}
 }
 
+// shouldRepeatCommand may be true several times, because each run of the command may get as far as the next missing receiver.
 func (r *Recorder) shouldRepeatCommand() bool {
-	return r.commandFailure() != "" && r.offerCount > 1 && !r.hasRepeatedCommand
+	return r.commandFailure() != "" && r.offerCount > 1 && r.commandRepeats < manifest.MaxDestinations
 }
 
 // whyUnusable returns nil if a request may have changed something.
@@ -309,7 +310,7 @@ func (r *Recorder) invite(ctx context.Context) (err error) {
 func (r *Recorder) startCommand(ctx context.Context) (*proc.Process, error) {
 	spec := proc.Spec{Name: "the command after --", Argv: r.Command, Guard: r.session.Guard, OnLine: r.showOutput}
 	if r.in.Draft.Manifest.Isolate {
-		if err := r.proxy.ShareDatabase(ctx, r.session.RoleCommand, &spec); err != nil {
+		if err := r.proxy.ShareServers(ctx, r.session.RoleCommand, &spec); err != nil {
 			return nil, err
 		}
 	}

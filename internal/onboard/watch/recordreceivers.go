@@ -195,15 +195,3 @@ func (in *Init) moveBrokerAside(attempts []isolate.Attempt) bool {
 	}
 	return true
 }
-
-// adviseOnEmptyAnswer names the receiver that a failed process has called, because the process may have needed a real answer.
-func (in *Init) adviseOnEmptyAnswer(f *Findings) {
-	for _, a := range f.Attempts {
-		d := in.Draft.Manifest.Destinations[faults.Server(a.LedTo).DestinationName()]
-		if a.Role == f.FailedProgram && brokers.Of(d.Kind).IsWebEndpoint && d.Answer.Service == "" {
-			advice := fmt.Sprintf("it has called %s, which gave an empty answer; if it reads that answer, give a mock with --service", a.Addr())
-			f.Failure.Fix = strings.TrimPrefix(f.Failure.Fix+"; "+advice, "; ")
-			return
-		}
-	}
-}

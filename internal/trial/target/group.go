@@ -50,9 +50,10 @@ type Group struct {
 	// OnServiceExit is told when a side service exits by itself. The function may be nil.
 	OnServiceExit func(error)
 	Health        Health
-	// CountChanges returns a number that grows with each commit, message and fault. If it is not nil, a request is sent again
-	// while a new process turns it away.
+	// CountChanges returns a number that grows with each commit, message and fault.
 	CountChanges func() int
+	// RepeatsEarlyRequest means that a request is sent again while a new process turns it away.
+	RepeatsEarlyRequest bool
 	// Noun is what errors call the destination.
 	Noun brokers.Noun
 	// Database describes the trial's database. [Launcher.AddInstancesToGroup] sets it.

@@ -337,7 +337,10 @@ func (in *Instance) ListeningPorts() []int {
 	return in.isolation.namespace.ListeningPorts()
 }
 
-// DialDatabase connects to the trial's database as the isolated instance does, so that any login works.
-func (in *Instance) DialDatabase(ctx context.Context) (net.Conn, error) {
-	return in.dialPort(ctx, int(netip.MustParseAddrPort(isolate.DatabaseAddr).Port()))
+// DialLike connects to the trial's server that the isolated instance would reach with such an attempt, so that any login works.
+func (in *Instance) DialLike(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
+	if a.IsToDatabase() {
+		a.Port = int(netip.MustParseAddrPort(isolate.DatabaseAddr).Port())
+	}
+	return in.dialPort(ctx, a.Port)
 }

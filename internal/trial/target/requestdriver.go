@@ -170,7 +170,7 @@ func (d *requestDriver) sendOnceAvailable(e exchange, op string) Answer {
 	const pause = 100 * time.Millisecond
 	g := d.instance.group
 	defer d.hasAnswered.Store(true)
-	if d.hasAnswered.Load() || g == nil || g.CountChanges == nil {
+	if d.hasAnswered.Load() || g == nil || !g.RepeatsEarlyRequest {
 		return e.sendWithLogin(d.ctx, op)
 	}
 	for end := time.Now().Add(outlook.AnswerTime / 2); ; {
@@ -182,6 +182,9 @@ func (d *requestDriver) sendOnceAvailable(e exchange, op string) Answer {
 		}
 	}
 }
+
+// CountChanges calls [Group.CountChanges].
+func (in *Instance) CountChanges() int { return in.group.CountChanges() }
 
 // IsStillLoading reports whether the app is at work on its first answer. A server such as gunicorn listens before it loads the code,
 // which on a busy machine takes longer than any request.

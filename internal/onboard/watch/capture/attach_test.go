@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 )
 
@@ -52,6 +53,23 @@ func TestTheUsedPortIsThatOfTheRequests(t *testing.T) {
 	for _, at := range []*Proxy{other, p} {
 		if ask(t, at, "POST", "/", "", nil); p.UsedPort() != at.Port {
 			t.Errorf("got %d, want %d", p.UsedPort(), at.Port)
+		}
+	}
+}
+
+func TestOnlyACommandsFirstRequestsChooseThePort(t *testing.T) {
+	p := listen(t)
+	attach(t, p, func(http.ResponseWriter, *http.Request) {})
+	for _, isFirst := range []bool{true, false} {
+		free := listen(t)
+		free.Close()
+		conn, err := p.dialForCommand(t.Context(), isolate.Attempt{Host: "localhost", Port: free.Port, Protocol: isolate.ProtocolHTTP})
+		if (err == nil) != isFirst {
+			t.Fatalf("with isFirst %v, the dial gives %v", isFirst, err)
+		}
+		if isFirst {
+			_ = conn.Close()
+			ask(t, free, "POST", "/", "", nil)
 		}
 	}
 }

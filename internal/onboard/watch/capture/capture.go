@@ -31,6 +31,10 @@ const maxRequestBytes = har.MaxBytes / 2
 type Service interface {
 	// Dial connects to the service. The proxy reaches nothing else, whatever host a request names.
 	Dial(context.Context) (net.Conn, error)
+	// DialLike connects to the server that the service would reach with such an attempt.
+	DialLike(context.Context, isolate.Attempt) (net.Conn, error)
+	// CountChanges returns a number that grows with each commit and each message.
+	CountChanges() int
 	// Watch calls send, which fills in the status, or leaves it 0 if no answer came. If the start ends before Watch returns,
 	// the next start gets the request. After send, the exchange also has the body of an answer in JSON.
 	Watch(ctx context.Context, x *har.Exchange, send func())
@@ -42,7 +46,7 @@ type Proxy struct {
 	server   *http.Server
 	serving  sync.WaitGroup
 	usedPort atomic.Int64
-	// network is nil until [Proxy.ShareDatabase].
+	// network is nil until [Proxy.ShareServers].
 	network *isolate.Namespace
 
 	mu           sync.Mutex
@@ -66,8 +70,10 @@ func (s *start) send(ctx context.Context, x *har.Exchange) (*http.Response, erro
 	const pause, maxTries = 200 * time.Millisecond, 25
 	isEarly := x.IsWrite() && !s.hasGotWrite.Swap(true)
 	for tries := 1; ; tries++ {
+		before := s.CountChanges()
 		response, err := send(ctx, s, x)
-		if isStarting := isEarly && err == nil && x.Status == http.StatusServiceUnavailable; !isStarting || tries == maxTries {
+		isTurnedAway := err == nil && x.Status == http.StatusServiceUnavailable && s.CountChanges() == before
+		if !isEarly || !isTurnedAway || tries == maxTries {
 			return response, err
 		}
 		if err := errors.Join(response.Body.Close(), wait.Sleep(ctx, pause)); err != nil {

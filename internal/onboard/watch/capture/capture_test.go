@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 )
 
@@ -19,6 +20,19 @@ import (
 type fakeService struct {
 	addr string
 	end  func()
+	// changes is nil for a service that commits nothing.
+	changes *atomic.Int32
+}
+
+func (s fakeService) CountChanges() int {
+	if s.changes == nil {
+		return 0
+	}
+	return int(s.changes.Load())
+}
+
+func (s fakeService) DialLike(ctx context.Context, _ isolate.Attempt) (net.Conn, error) {
+	return s.Dial(ctx)
 }
 
 func (s fakeService) Dial(ctx context.Context) (net.Conn, error) {
@@ -35,7 +49,7 @@ func attach(t *testing.T, p *Proxy, handler http.HandlerFunc) (_ context.Context
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
 	ctx, end := context.WithCancel(t.Context())
-	return ctx, p.Attach(ctx, fakeService{server.Listener.Addr().String(), end})
+	return ctx, p.Attach(ctx, fakeService{addr: server.Listener.Addr().String(), end: end})
 }
 
 func listen(t *testing.T) *Proxy {
@@ -175,16 +189,36 @@ func TestAPortIsTakenAtEitherAddressOfLocalhost(t *testing.T) {
 }
 
 func TestOnlyTheFirstWriteWaitsForAServiceThatStillStarts(t *testing.T) {
-	var count atomic.Int32
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if count.Add(1)%2 == 1 {
-			w.WriteHeader(http.StatusServiceUnavailable)
+	for commits, want := range []string{"200 503 ", "503 200 "} {
+		var count, changes atomic.Int32
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if changes.Add(int32(commits)); count.Add(1)%2 == 1 {
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}
+		}))
+		t.Cleanup(server.Close)
+		p := listen(t)
+		p.Attach(t.Context(), fakeService{server.Listener.Addr().String(), func() {}, &changes})
+		if got := ask(t, p, "POST", "/orders", "", nil) + ask(t, p, "POST", "/orders", "", nil); got != want {
+			t.Errorf("with %d commits each, the two writes got %s", commits, got)
 		}
-	}))
-	defer server.Close()
+	}
+}
+
+func TestATestCommandReachesTheServersOfTheService(t *testing.T) {
+	ofService, ofOwner := httptest.NewServer(nil), httptest.NewServer(nil)
+	defer ofService.Close()
+	defer ofOwner.Close()
 	p := listen(t)
-	p.Attach(t.Context(), fakeService{server.Listener.Addr().String(), func() {}})
-	if got := ask(t, p, "POST", "/orders", "", nil) + ask(t, p, "POST", "/orders", "", nil); got != "200 503 " {
-		t.Errorf("the two writes got %s", got)
+	p.Attach(t.Context(), fakeService{addr: ofService.Listener.Addr().String()})
+	for protocol, want := range map[isolate.Protocol]*httptest.Server{"postgres": ofService, "redis": ofService, "rabbitmq": ofService, "http": ofOwner, "smtp": ofOwner, "": ofOwner} {
+		conn, err := p.dialForCommand(t.Context(), isolate.Attempt{Host: "127.0.0.1", Port: portOf(ofOwner.Listener), Protocol: protocol})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := conn.RemoteAddr().String(); got != want.Listener.Addr().String() {
+			t.Errorf("%q has led to the wrong server", protocol)
+		}
+		_ = conn.Close()
 	}
 }

@@ -4,20 +4,15 @@ import (
 	"context"
 	"errors"
 	"net"
-	"strconv"
+	"syscall"
 
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
-// databaseDialer is a [Service] whose database a test command can share.
-type databaseDialer interface {
-	DialDatabase(context.Context) (net.Conn, error)
-}
-
-// ShareDatabase gives a test command a network in which each database is the service's, because tests fill and empty tables.
-// All other connections lead where they would without it. The network lasts until [Proxy.Close].
-func (p *Proxy) ShareDatabase(ctx context.Context, self isolate.SelfCommand, command *proc.Spec) (err error) {
+// ShareServers gives a test command a network in which each database and each broker is the service's, because tests fill and
+// empty them. All other connections lead where they would without it. The network lasts until [Proxy.Close].
+func (p *Proxy) ShareServers(ctx context.Context, self isolate.SelfCommand, command *proc.Spec) (err error) {
 	if p.network == nil {
 		p.network, err = isolate.Open(ctx, isolate.Options{SelfCommand: self, Guard: command.Guard, Routes: isolate.Routes{DialAll: p.dialForCommand}})
 	}
@@ -28,15 +23,24 @@ func (p *Proxy) ShareDatabase(ctx context.Context, self isolate.SelfCommand, com
 }
 
 func (p *Proxy) dialForCommand(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
-	if a.Protocol != isolate.ProtocolPostgres && a.Protocol != isolate.ProtocolMySQL {
-		return new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(a.Host, strconv.Itoa(a.Port)))
+	if !a.IsToStore() {
+		return p.dialOnHost(ctx, a)
 	}
 	s, _, err := p.awaitStart(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if db, isShared := s.Service.(databaseDialer); isShared {
-		return db.DialDatabase(ctx)
+	return s.DialLike(ctx, a)
+}
+
+// dialOnHost takes a command's first requests for the service's if nothing listens at their port, which the folder may not show.
+func (p *Proxy) dialOnHost(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
+	var dialer net.Dialer
+	conn, err := dialer.DialContext(ctx, "tcp", a.Addr())
+	isMissed := errors.Is(err, syscall.ECONNREFUSED) && a.Host == "localhost" && a.Protocol == isolate.ProtocolHTTP
+	if !isMissed || p.usedPort.Load() != 0 {
+		return conn, err
 	}
-	return nil, errors.New("the service has no database to share")
+	p.ListenIfFree(a.Port)
+	return dialer.DialContext(ctx, "tcp", a.Addr())
 }
