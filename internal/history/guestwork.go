@@ -194,6 +194,34 @@ func (v *View) requestDuring(x *Exchange) *Call {
 	return nil
 }
 
+// HandlerWorkInApp returns a test for the exchanges that a process of the app has made after a delivery to it, while it had no request.
+func (v *View) HandlerWorkInApp() func(*Exchange) bool {
+	startBefore := func(x *Exchange) (seq int) {
+		for _, run := range v.ProcessRuns {
+			if run.Instance == x.Instance() && run.Started.Seq < x.First.Seq {
+				seq = run.Started.Seq
+			}
+		}
+		return seq
+	}
+	firstDeliveryByStart := map[int]int{}
+	for _, x := range slices.Backward(v.Exchanges()) {
+		isDelivery := x.SentKind() == label.KindDeliver && x.LastMomentReached == faults.After
+		if isDelivery && x.Process() == faults.App && v.isAfterFirstCall(&v.Events[x.DoneIndex]) {
+			firstDeliveryByStart[startBefore(x)] = v.Events[x.DoneIndex].Seq
+		}
+	}
+	return func(x *Exchange) bool {
+		if x == nil || len(firstDeliveryByStart) == 0 {
+			return false
+		}
+		start, call := startBefore(x), v.requestDuring(x)
+		deliveredAt, hasGotOne := firstDeliveryByStart[start]
+		hasRequest := call != nil && v.Call(call.Order).Seq > start
+		return hasGotOne && deliveredAt < x.First.Seq && !hasRequest
+	}
+}
+
 func (v *View) isAfterFirstCall(e *Event) bool { return len(v.Calls) > 0 && e.Seq > v.Calls[0].Seq }
 
 // firstDelivery returns the first event that a program has got since the first order, or nil.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
-	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
@@ -110,11 +109,11 @@ func (o *Observed) Pause(ctx context.Context, step time.Duration) error {
 	return cmp.Or(err, o.Err())
 }
 
-// ReadRows returns what each of the rows holds now. The result is nil for one that is gone, or that cannot be read by its key.
-func (o *Observed) ReadRows(ctx context.Context, rows []route.OldRow) []outboxrow.Row {
-	read := make([]outboxrow.Row, len(rows))
+// ReadRows returns what each of the rows holds now.
+func (o *Observed) ReadRows(ctx context.Context, rows []route.OldRow) []route.Reading {
+	read := make([]route.Reading, len(rows))
 	for i, row := range rows {
-		read[i], _ = database.ReadRow(ctx, database.Of(o.DB, string(row.Program)), row.Change)
+		read[i].Row, read[i].Err = database.ReadRow(ctx, database.Of(o.DB, string(row.Program)), row.Change)
 	}
 	return read
 }

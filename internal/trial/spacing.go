@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/wire"
@@ -44,6 +45,26 @@ func (o *Observed) SpaceDeliveries(ctx context.Context) (stop func()) {
 	})
 }
 
+// HoldDeliveryToApp keeps a consumer inside the app waiting until the request has done all that it can, or until stop is called.
+// Otherwise that consumer's commit may come before the answer, and look like the request's own.
+func (o *Observed) HoldDeliveryToApp(ctx context.Context) (stop func()) {
+	hold := o.trial.proxyBoard.HoldDeliveryAfter(faults.App, 0)
+	ctx, cancel := context.WithCancel(ctx)
+	var holding sync.WaitGroup
+	holding.Go(func() {
+		defer hold.Release()
+		select {
+		case <-ctx.Done():
+		case <-hold.Held(): // the request may be waiting for this very message
+			o.AwaitIdle(ctx, outlook.AnswerTime/2)
+		}
+	})
+	return func() {
+		cancel()
+		holding.Wait()
+	}
+}
+
 // postponeDeliveries gives the deliveries from that index the times at which the consumers got them. The proxies saw them earlier.
 func (o *Observed) postponeDeliveries(first int, releasedAt []time.Duration) {
 	o.mu.Lock()
@@ -56,9 +77,14 @@ func (o *Observed) postponeDeliveries(first int, releasedAt []time.Duration) {
 }
 
 // AwaitIdle waits until several looks in a row have found nothing at work, and reports whether that has happened in time.
+// The timeout counts the service's processor time, because the same work takes longer on a busy machine.
 func (o *Observed) AwaitIdle(ctx context.Context, timeout time.Duration) bool {
-	const looks, interval = 4, 10 * time.Millisecond
-	for begin, idleLooks := time.Now(), 0; time.Since(begin) < timeout; {
+	const looks, interval, maxSlowdown = 4, 10 * time.Millisecond, 5
+	begin, usedAtBegin := time.Now(), o.processorTime()
+	hasTimeLeft := func() bool {
+		return time.Since(begin) < timeout || o.processorTime()-usedAtBegin < timeout && time.Since(begin) < maxSlowdown*timeout
+	}
+	for idleLooks := 0; hasTimeLeft(); {
 		before := o.TrafficCount()
 		if wait.Sleep(ctx, interval) != nil {
 			break
@@ -70,6 +96,13 @@ func (o *Observed) AwaitIdle(ctx context.Context, timeout time.Duration) bool {
 		}
 	}
 	return false
+}
+
+func (o *Observed) processorTime() (used time.Duration) {
+	for _, pid := range o.Instances.LocalPIDs() {
+		used += proc.ProcessorTime(pid)
+	}
+	return used
 }
 
 func (o *Observed) isAtWork() bool {

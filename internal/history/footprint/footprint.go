@@ -25,6 +25,8 @@ type Record struct {
 	IsOldOrder func(name string) bool
 	// MachineNames stay out of what is learned.
 	MachineNames MachineNames
+	// TablesAboutEvents have rows with values of their events, although these may lack the event's id and its order's name.
+	TablesAboutEvents []string
 }
 
 // Span is the time from the start of a fault or a request to its end.

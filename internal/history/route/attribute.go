@@ -63,13 +63,14 @@ func (a *Attribution) lastCallBefore(c Commit) Call {
 func (a *Attribution) addCommit(c Commit) {
 	call, owner, tokens := a.lastCallBefore(c), "", make([]string, len(c.Changes))
 	decides := slices.ContainsFunc(c.Changes, func(row outboxrow.Change) bool { return changeOf(row) == a.route.First })
-	isOfRequest := c.mayBeOfApp() && (call.isOpenAt(c.At) || decides)
+	isOfApp := c.mayBeOfApp() && !a.route.isOfHandler(c, call)
+	isOfRequest := isOfApp && (call.isOpenAt(c.At) || decides)
 	for i, row := range c.Changes {
 		tokens[i] = a.callOf(row, call, isOfRequest)
 		if tokens[i] == "" {
 			continue
 		}
-		if a.addNames(row, tokens[i]); c.mayBeOfApp() {
+		if a.addNames(row, tokens[i]); isOfApp {
 			a.rowCounts[rowsOfCall{tokens[i], changeOf(row), statesOf(row)}]++
 			a.rowCounts[rowsOfCall{tokens[i], changeOf(row), anyStates}]++
 			a.isCommitted[tokens[i]] = a.isCommitted[tokens[i]] || changeOf(row) == a.route.First
@@ -79,6 +80,12 @@ func (a *Attribution) addCommit(c Commit) {
 		}
 	}
 	a.CallByCommit, a.CallByRow = append(a.CallByCommit, owner), append(a.CallByRow, tokens)
+}
+
+// isOfHandler is true for the commit of a consumer inside the app, which may write the same table as the request.
+func (r *Route) isOfHandler(c Commit, last Call) bool {
+	isBeforeAnswer := last.isAnswered() && last.isOpenAt(c.At)
+	return c.MayBeOfHandler && !r.commitsLate && !isBeforeAnswer
 }
 
 func (r *Route) isMark(row outboxrow.Change) bool {

@@ -60,7 +60,7 @@ func writesOf(l Lesson) []write {
 		all[i].isTakenUp = w.Identity() != "" && lastCommitOf[w.Identity()] > w.commit
 	}
 	end := l.Calls[0].AnsweredAt
-	if i := slices.IndexFunc(all, func(w write) bool { return !w.isIncidental }); i >= 0 {
+	if i := slices.IndexFunc(all, func(w write) bool { return !w.isIncidental }); i >= 0 && !l.Commits[all[i].commit].MayBeOfHandler {
 		end = max(end, all[i].at)
 	}
 	return lists.Keep(all, func(w write) bool { return w.at <= end })

@@ -14,7 +14,7 @@ import (
 
 // learnEffects finds what each consumer commits and calls for the outputs.
 func (r *Route) learnEffects(l Lesson) {
-	r.Effects = map[faults.Role]manifest.Footprint{}
+	r.Effects, r.OldRows = map[faults.Role]manifest.Footprint{}, l.oldVersions()
 	deliveries := map[faults.Role][]footprint.Delivery{}
 	for _, e := range eventsIn(l.Delivered...) {
 		if fields, isOwed := r.read(e, l.Calls[0].Token); isOwed {
@@ -28,12 +28,35 @@ func (r *Route) learnEffects(l Lesson) {
 			continue
 		}
 		record := footprint.Record{Deliveries: deliveries[program], Commits: l.commitsFor(program), Calls: l.CallsByProgram[program], MachineNames: l.Background.MachineNames}
+		record.TablesAboutEvents = l.tablesAboutEventsOf(program)
 		if learned := footprint.IgnoreLogs(footprint.Learn(record), record); len(learned) > 0 {
 			r.Effects[program] = learned
+			r.noteLogs(program, learned)
 		} else {
 			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the work of %s, which showed no effect that can be counted", program))
 		}
 	}
+}
+
+func (r *Route) noteLogs(program faults.Role, learned manifest.Footprint) {
+	for _, eventType := range slices.Sorted(maps.Keys(learned)) {
+		for _, e := range lists.Keep(learned[eventType], func(e manifest.Effect) bool { return e.Verb == manifest.Ignore }) {
+			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the rows of %s in %s, which look like a log", program, e.Table))
+		}
+	}
+}
+
+// tablesAboutEventsOf returns the tables to which the program has added a row with a value of a message that it had got.
+func (l Lesson) tablesAboutEventsOf(program faults.Role) (tables []string) {
+	got := lists.Keep(eventsIn(l.Delivered...), func(e event) bool { return e.Program == program })
+	for _, c := range lists.Keep(l.Commits, func(c Commit) bool { return c.Program == program }) {
+		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return row.Adds() && !auditNamePattern.MatchName(row.Table) }) {
+			if slices.ContainsFunc(got, func(e event) bool { return slices.ContainsFunc(valuesOf(row), e.has) }) {
+				tables = lists.AppendNew(tables, row.Table)
+			}
+		}
+	}
+	return tables
 }
 
 func (l Lesson) commitsFor(program faults.Role) []footprint.Commit {

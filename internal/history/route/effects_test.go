@@ -1,8 +1,10 @@
 package route
 
 import (
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -14,8 +16,17 @@ func TestAnUpdateOfAnOldRowIsOwedIfItHasChangedAColumn(t *testing.T) {
 	for before, want := range map[string]bool{"free": true, "taken": false} {
 		l, seat := shopLesson(1), rowOf(outboxrow.Update, "seats", "7", "status", "taken")
 		l.Commits[1].Changes = []outboxrow.Change{seat}
-		l.AddOldVersion(l.UpdatedOldRows()[0], rowOf(outboxrow.Update, "seats", "7", "status", before).Row, seat.Row)
+		l.AddOldVersion(l.UpdatedOldRows()[0], Reading{Row: rowOf(outboxrow.Update, "seats", "7", "status", before).Row}, Reading{Row: seat.Row})
 		wantEqual(t, before, slices.Contains(mustLearn(t, l).Entry().Owes, placed+" -> consumer set seats.status"), want)
+	}
+}
+
+func TestAnOldRowThatCannotBeReadIsNamed(t *testing.T) {
+	for _, err := range []error{nil, errors.New("no such type")} {
+		l, seat := shopLesson(1), rowOf(outboxrow.Update, "seats", "7", "status", "taken")
+		l.Commits[1].Changes = append(l.Commits[1].Changes, seat)
+		l.AddOldVersion(OldRow{Change: seat}, Reading{Err: err}, Reading{Row: seat.Row})
+		wantEqual(t, fmt.Sprint(err), strings.Contains(fmt.Sprint(mustLearn(t, l).LeftOut), "the update of seats"), err != nil)
 	}
 }
 
@@ -46,7 +57,7 @@ func TestARowThatTheConsumerDeletesAgainIsNoEffect(t *testing.T) {
 	for deleted, want := range map[string]bool{"4001": false, "17": true} {
 		l := shopLesson(1)
 		l.Commits = append(l.Commits,
-			commitOf(6, faults.Consumer, rowOf(outboxrow.Insert, "steps", "4001")), commitOf(7, faults.Consumer, rowOf(outboxrow.Delete, "steps", deleted)))
+			commitOf(6, faults.Consumer, rowOf(outboxrow.Insert, "steps", "4001", "order_id", "1001")), commitOf(7, faults.Consumer, rowOf(outboxrow.Delete, "steps", deleted)))
 		wantEqual(t, deleted, slices.Contains(mustLearn(t, l).Entry().Owes, placed+" -> consumer insert steps"), want)
 	}
 }
@@ -63,5 +74,45 @@ func TestTheOnlyDeletionDecidesForAMessageWithoutAKey(t *testing.T) {
 		r := mustLearn(t, withBackground(l))
 		wantEqual(t, table, r.Entry().Decides[0], want)
 		wantEqual(t, table+" is named as left out", len(r.LeftOut) > 0, table == "sessions")
+	}
+}
+
+func TestARowWithAValueOfItsEventIsNoLog(t *testing.T) {
+	for order, want := range map[string]bool{"1001": true, "none": false} {
+		l := shopLesson(1)
+		stock := func(count string) outboxrow.Change {
+			return outboxrow.NewChange(outboxrow.Update, "stock", "stock", "id[integer]:1 count[integer]:"+count).In(&outboxrow.Table{Name: "stock", BareName: "stock", Key: []string{"id"}})
+		}
+		l.EarlierRows = []outboxrow.Change{stock("9")}
+		l.Commits[1].Changes = []outboxrow.Change{rowOf(outboxrow.Insert, "invoices", "3001", "order_id", order), stock("8")}
+		r := mustLearn(t, l)
+		wantEqual(t, order, slices.Contains(r.Entry().Owes, placed+" -> consumer insert invoices"), want)
+		wantEqual(t, order+" is named as left out", len(r.LeftOut) > 0, !want)
+	}
+}
+
+func TestTheCommitOfAConsumerInTheAppIsNotTheRequests(t *testing.T) {
+	alert := commitOf(5, faults.App, rowOf(outboxrow.Insert, "alerts", "3001", "order_id", "1001"))
+	lessonWith := func(c Commit) Lesson {
+		l := shopLesson(1)
+		l.Sent[0].At, l.Sent[0].Program, l.Commits = 1, faults.App, []Commit{c}
+		return withBackground(l)
+	}
+	beforeAnswer := alert
+	beforeAnswer.At = 2
+	r := mustLearn(t, lessonWith(beforeAnswer))
+	for _, alert.MayBeOfHandler = range []bool{false, true} {
+		wantEqual(t, "it decides", len(mustLearn(t, lessonWith(alert)).Entry().Decides) > 0, !alert.MayBeOfHandler)
+		wantEqual(t, "it counts after a kill", r.Attribute([]Call{{Token: "o1", AnsweredAt: NoAnswer}}, []Commit{alert}).IsCommitted("o1"), !alert.MayBeOfHandler)
+	}
+}
+
+func TestARouteKeepsTheLastVersionOfARowThatItUpdates(t *testing.T) {
+	l, seat := shopLesson(1), func(id, status string) outboxrow.Change {
+		return rowOf(outboxrow.Update, "seats", id, "status", status)
+	}
+	l.EarlierRows, l.Commits[1].Changes = []outboxrow.Change{seat("7", "new"), seat("7", "free"), seat("8", "free")}, []outboxrow.Change{seat("7", "taken")}
+	if got := mustLearn(t, l).OldRows; len(got) != 1 || got[0].Text != seat("7", "free").Text {
+		t.Errorf("got %v", got)
 	}
 }

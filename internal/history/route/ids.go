@@ -26,7 +26,7 @@ func (r *Route) useStoredIDs(events []event, rows []*write) {
 	}
 	for i, o := range r.Outputs {
 		if rules := rulesByType[o.Type]; len(rules) == 1 && rules[0] != "" && len(r.Outbox) == 1 {
-			r.Outputs[i].IDFields, r.Outputs[i].IsIDStored = rules, true
+			r.Outputs[i].IDFields, r.Outputs[i].HasEventID = rules, true
 		}
 	}
 }
@@ -52,7 +52,7 @@ func (r *Route) useOwnIDs(events []event, rows []*write, delivered []event) {
 	for i, o := range r.Outputs {
 		isOfType := func(e event) bool { return e.eventType == o.Type }
 		at := slices.IndexFunc(events, isOfType)
-		if o.IsIDStored || rows[at] == nil || slices.ContainsFunc(delivered, isOfType) {
+		if o.HasEventID || rows[at] == nil || slices.ContainsFunc(delivered, isOfType) {
 			continue
 		}
 		e, stored := events[at], append(keysOf(rows[at].Change), valuesOf(rows[at].Change)...)
@@ -62,7 +62,7 @@ func (r *Route) useOwnIDs(events []event, rows []*write, delivered []event) {
 			continue
 		}
 		if len(lists.Keep(events, func(other event) bool { return other.valueAt(ids[0].Rule) == ids[0].Value })) == 1 {
-			r.Outputs[i].IDFields, r.Outputs[i].IsIDStored = []string{ids[0].Rule}, true
+			r.Outputs[i].IDFields, r.Outputs[i].HasEventID = []string{ids[0].Rule}, true
 		}
 	}
 }

@@ -29,11 +29,13 @@ type Lesson struct {
 	// EarlierRows are the changes of the earlier requests. The log of a database lacks the old version of a row.
 	EarlierRows []outboxrow.Change
 	Background  Background
+	// leftOut begins [Route.LeftOut].
+	leftOut []string
 }
 
 // Learn returns what the lesson's only call owes. The argument decides is the manifest's key, and may be empty.
 func Learn(l Lesson, decides []string) (*Route, error) {
-	r, d := &Route{}, &decider{writes: writesOf(l), stated: decides, isTaken: map[int]bool{}}
+	r, d := &Route{LeftOut: slices.Clone(l.leftOut)}, &decider{writes: writesOf(l), stated: decides, isTaken: map[int]bool{}}
 	if len(decides) > 0 && len(d.candidates()) == 0 {
 		return nil, fmt.Errorf("it no longer commits %s, so correct its key decides", decides[0])
 	}
@@ -53,6 +55,7 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 	}
 	r.Outputs = lists.Keep(r.Outputs, func(o Output) bool { return len(o.Due) > 0 })
 	r.Outbox, r.Changes = d.outbox, l.ownChanges()
+	r.commitsLate = slices.ContainsFunc(d.writes, func(w write) bool { return w.at > l.Calls[0].AnsweredAt })
 	if r.useStoredIDs(events, rows); isCounted {
 		r.learnMarks(l.Commits)
 	}

@@ -190,7 +190,7 @@ func (r *Route) read(e event, onlyCall string) (_ manifest.EventFields, isOwed b
 		fields.Order, parts = o.Name.of(e.valueAt(o.Name.Field)), append(parts, e.valueAt(o.Name.Field))
 	}
 	switch {
-	case o.IsIDStored && parts[0] != "":
+	case o.HasEventID && parts[0] != "":
 		fields.ID = parts[0]
 	case len(parts) > 0: // a history keeps no contents
 		fields.ID = o.Type + "#" + digestOf(parts)

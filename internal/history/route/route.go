@@ -5,6 +5,7 @@ package route
 
 import (
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -42,7 +43,11 @@ type Route struct {
 	HasLostOutput bool
 	// IsRepeated means that each call has fresh values, and that [Output.Name] tells their outputs apart.
 	IsRepeated bool
+	// OldRows has the rows that the consumers update, as they were before the request. The log has only their new versions.
+	OldRows []outboxrow.Change
 
+	// commitsLate means that the request's work goes on after its answer.
+	commitsLate bool
 	// listed is the argument of [Route.Owe].
 	listed []string
 	// marks are those of a row that has been sent, as [outboxrow.Row.MarksSince] lists them.
@@ -63,10 +68,10 @@ type Output struct {
 	Type        string
 	// Due has an entry for each message.
 	Due []Decision
-	// IDFields are the rules of the fields that tell the messages apart. IsIDStored means that the only one holds the key of
-	// an outbox row.
+	// IDFields are the rules of the fields that tell the messages apart. HasEventID means that the only one is the event's own id,
+	// such as the key of its outbox row.
 	IDFields   []string
-	IsIDStored bool
+	HasEventID bool
 	Name       Name
 	// Sender is the program that sends it. IsDirect means that the request sends it itself.
 	Sender   faults.Role
@@ -98,7 +103,9 @@ type Commit struct {
 	// Instance and Program are empty if the traffic does not show who has committed it.
 	Instance string
 	Program  faults.Role
-	Changes  []outboxrow.Change
+	// MayBeOfHandler means that the app has committed it after a delivery, in a process that had no request.
+	MayBeOfHandler bool
+	Changes        []outboxrow.Change
 }
 
 func (c Commit) mayBeOfApp() bool { return c.Program == faults.App || c.Program == "" }
@@ -109,7 +116,12 @@ type Call struct {
 	SentAt, AnsweredAt time.Duration
 }
 
+// NoAnswer is [Call.AnsweredAt] for a call on which the app may work for ever.
+const NoAnswer time.Duration = math.MaxInt64
+
 func (c Call) isOpenAt(at time.Duration) bool { return at >= c.SentAt && at <= c.AnsweredAt }
+
+func (c Call) isAnswered() bool { return c.AnsweredAt != NoAnswer }
 
 func (e event) isSentBy(c Call) bool { return e.Program == faults.App && c.isOpenAt(e.At) }
 

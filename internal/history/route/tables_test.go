@@ -163,7 +163,7 @@ func FuzzReader(f *testing.F) {
 		f.Add(body, true)
 	}
 	f.Fuzz(func(t *testing.T, body string, isRepeated bool) {
-		r := Route{IsRepeated: isRepeated, Outputs: []Output{{Type: "shop"}, {Type: "paid", IDFields: []string{"body:$.id"}, IsIDStored: true}}}
+		r := Route{IsRepeated: isRepeated, Outputs: []Output{{Type: "shop"}, {Type: "paid", IDFields: []string{"body:$.id"}, HasEventID: true}}}
 		read, m := r.Reader(broker, "o1"), messageOf(0, body).Message
 		again := read(m)
 		for i, e := range read(m) {

@@ -61,7 +61,7 @@ func (l *lesson) hasWorked() bool { return l.whyFailed == "" && !l.hasLostFootpr
 
 // hasLostFootprint is true, for example, of a form that now redirects to the login with the same status.
 func (l *lesson) hasLostFootprint() bool {
-	return l.hasFootprint && l.isSilent() && l.Background.FootprintOf(l.Calls[0], l.Activity) == ""
+	return l.isDurable && l.isSilent() && l.Background.FootprintOf(l.Calls[0], l.Activity) == ""
 }
 
 func (p *playback) tryLesson(ctx context.Context, job sweep.RequestObserver, s sample, session []manifest.Request) (*lesson, error) {
@@ -109,7 +109,9 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 	before, stopSpacing := o.ReadRows(ctx, l.oldRows), o.SpaceDeliveries(ctx)
 	defer stopSpacing()
 	for n := 1; n <= count; n++ {
-		if a := o.Place(ctx, scenario.Order{Order: fmt.Sprint("o", n)}); a.Outcome != history.OK {
+		release := o.HoldDeliveryToApp(ctx)
+		a := o.Place(ctx, scenario.Order{Order: fmt.Sprint("o", n)})
+		if release(); a.Outcome != history.OK {
 			failure := cmp.Or(a.TargetError, &trial.TargetError{What: a.Reason})
 			failure.What = strings.ReplaceAll(failure.What, request.Name(), l.Name) // the path may hold a credential
 			return seen, failure

@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/machine"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -29,18 +30,18 @@ const (
 
 // sample is a request that has worked, with the state before it.
 type sample struct {
-	route.PlayedRequest
-	answered
+	earlierRequest
+	// position counts the earlier requests.
+	position        int
 	state           *trial.State
 	earlierRows     []outboxrow.Change
 	earlierRequests []earlierRequest
-	// hasFootprint means that the request has committed or sent something that idle time does not.
-	hasFootprint bool
 }
 
 // answered is a request that accepts the answer which it has got.
 type answered struct {
-	request        manifest.Request
+	request manifest.Request
+	// exchange is nil for a request of the manifest, which saves its values itself.
 	exchange       *har.Exchange
 	promisesCommit bool
 	// failure describes the answer if the request has not worked.
@@ -66,8 +67,7 @@ type player struct {
 
 	mu               sync.Mutex
 	namer            route.Namer
-	played           []route.PlayedRequest
-	earlierRequests  []earlierRequest
+	played           []earlierRequest
 	footprintsByName map[string][]string
 	// countAtLastRest is the length of played when the service was last given time for its work.
 	countAtLastRest int
@@ -91,11 +91,15 @@ func play(ctx context.Context, live *trial.Observed, from source) (*playback, er
 		return nil, err
 	}
 	activity, err := live.Activity(ctx, 0, true)
-	p.background = route.LearnBackground(route.Pass{Activity: activity, Requests: p.played, End: live.Elapsed()})
+	pass := route.Pass{Activity: activity, End: live.Elapsed()}
+	for _, r := range p.played {
+		pass.Requests = append(pass.Requests, r.PlayedRequest)
+	}
+	p.background = route.LearnBackground(pass)
 	p.background.IsAlwaysBusy = !live.AwaitIdle(ctx, route.MinRestTime)
 	p.background.MachineNames, p.oldRows = machine.Names(), activity.UpdatedOldRows()
 	for i, r := range p.played {
-		p.earlierRequests[i].isDurable = p.background.FootprintOf(r.Call, activity) != ""
+		p.played[i].isDurable = p.background.FootprintOf(r.Call, activity) != ""
 	}
 	p.keepOneOfEachKind(activity)
 	return &p.playback, err
@@ -125,7 +129,8 @@ func (p *player) pass(ctx context.Context, request manifest.Request, isRead bool
 func (p *player) begin(ctx context.Context, request manifest.Request, isRead bool) (s *sample, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s = &sample{PlayedRequest: route.PlayedRequest{Name: p.namer.NameOf(request), IsRead: isRead}}
+	s = &sample{}
+	s.Name, s.IsRead = p.namer.NameOf(request), isRead
 	if p.footprintsByName[s.Name] == nil && !isRead {
 		p.awaitPause(ctx)
 	}
@@ -154,7 +159,7 @@ func (p *player) end(ctx context.Context, s *sample) error {
 	for _, c := range activity.Commits {
 		p.namer.AddRows(c.Changes)
 	}
-	p.played, p.earlierRequests = append(p.played, s.PlayedRequest), append(p.earlierRequests, earlierRequest{request: s.request, exchange: s.exchange, isRead: s.IsRead})
+	s.position, p.played = len(p.played), append(p.played, s.earlierRequest)
 	footprint, known := route.Background{}.FootprintOf(s.Call, activity), p.footprintsByName[s.Name]
 	if isPlainRead := s.IsRead && footprint == ""; isPlainRead || slices.Contains(known, footprint) {
 		return err
@@ -214,14 +219,12 @@ func (p *player) keepOneOfEachKind(activity route.Activity) {
 			p.noteUntestedKinds(s.Name)
 			continue
 		}
-		s.earlierRows, s.earlierRequests = slices.Clip(rows), p.earlierRequests[:slices.Index(p.played, s.PlayedRequest)]
-		s.hasFootprint, kept = footprint != "", append(kept, s)
+		s.earlierRows, s.earlierRequests = slices.Clip(rows), p.played[:s.position]
+		s.isDurable, kept = footprint != "", append(kept, s)
 	}
 	p.samples = kept
 }
 
 func (p *player) noteUntestedKinds(name string) {
-	if note := name + " commits in many ways, and only the first ones are tested."; !slices.Contains(p.notes, note) {
-		p.notes = append(p.notes, note)
-	}
+	p.notes = lists.AppendNew(p.notes, name+" commits in many ways, and only the first ones are tested.")
 }

@@ -189,9 +189,7 @@ func (f *finder) addMissing() {
 		}
 	}
 	for _, eventType := range f.unexplainedTypes() {
-		if len(found.Unjudged) == 0 {
-			found.Notes = append(found.Notes, "The service also sent "+eventType+", which followed from no single request and is not tested.")
-		}
+		found.Notes = append(found.Notes, "The service also sent "+eventType+", which no judged route owes, so it is not tested.")
 	}
 	if found.Notes = append(found.Notes, f.notes...); len(found.Judged)+len(found.Unjudged) == 0 && manifest.HasOnlyRoutes(f.run.Target.Manifest) {
 		found.Doubts = append(found.Doubts, "no request has led to a message, a call or a mail that can be judged")

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -20,10 +20,10 @@ const maxSessionRequests = 12
 
 // earlierRequest is a request of the pass that has worked.
 type earlierRequest struct {
-	request manifest.Request
-	// exchange is nil for a request of the manifest, which saves its values itself.
-	exchange          *har.Exchange
-	isRead, isDurable bool
+	route.PlayedRequest
+	answered
+	// isDurable means that the request has committed or sent something that idle time does not.
+	isDurable bool
 }
 
 // clientSession is a request with what its client has sent before.
@@ -41,8 +41,8 @@ func sessionOf(request manifest.Request, earlier []earlierRequest) clientSession
 	for i, e := range slices.Backward(earlier) {
 		e.request.Save, e.request.Once = maps.Clone(e.request.Save), manifest.OncePerCustomer
 		isNeeded := e.supply(all, fmt.Sprint("answer", i), values)
-		isAdjacent = isAdjacent && (e.isRead || !e.isDurable)
-		if isNeeded || isAdjacent && !e.isRead {
+		isAdjacent = isAdjacent && (e.IsRead || !e.isDurable)
+		if isNeeded || isAdjacent && !e.IsRead {
 			all = slices.Insert(all, 0, e.request)
 		}
 		if len(all) > maxSessionRequests {

@@ -12,7 +12,7 @@ import (
 func TestASessionRepeatsOnlyWhatNoStateHas(t *testing.T) {
 	sent := func(path, answer string, isDurable bool) earlierRequest {
 		x := har.Exchange{Method: http.MethodPost, URI: path, Answer: manifest.Message{Body: []byte(answer)}}
-		return earlierRequest{request: requestOf(x), exchange: &x, isDurable: isDurable}
+		return earlierRequest{answered: answered{request: requestOf(x), exchange: &x}, isDurable: isDurable}
 	}
 	const token, basket = `{"token":"tok-12345678"}`, `{"id":"basket-1234"}`
 	checkout := manifest.Request{HTTP: "POST /baskets/basket-1234/buy", Headers: map[string]string{"Authorization": "Bearer tok-12345678"}}

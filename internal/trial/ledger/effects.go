@@ -114,7 +114,11 @@ func (l *deliveryLog) addCall(e history.Event) {
 func (r *Reader) recordOf(c *ConsumerFootprint) footprint.Record {
 	calls := r.Recorder.CallsOf(c.Program)
 	r.readDeliveries() // they are read last, so that no commit lacks its own
-	return footprint.Record{Deliveries: r.withOrderNames(r.deliveries.byProgram[c.Program]), Commits: c.commits, Calls: calls, Faults: r.faultsOf(c.Program), OrderTable: r.Commits.OrderTable, IsOldOrder: r.isNameOfOldOrder}
+	commits := c.commits
+	if r.isOfRoute() {
+		commits = append([]footprint.Commit{{Changes: r.Commits.Route.Route.OldRows}}, commits...)
+	}
+	return footprint.Record{Deliveries: r.withOrderNames(r.deliveries.byProgram[c.Program]), Commits: commits, Calls: calls, Faults: r.faultsOf(c.Program), OrderTable: r.Commits.OrderTable, IsOldOrder: r.isNameOfOldOrder}
 }
 
 // faultsOf leaves out the faults on the other roles' processes.

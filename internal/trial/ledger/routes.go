@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"context"
-	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -67,8 +66,10 @@ func (c *CommitLog) toRawCommits(ctx context.Context, decoded []database.Commit,
 		}
 	}
 	if withAuthors {
-		for i, tx := range c.MatchToExchanges(history.NewView(c.Recorder.History()), decoded) {
-			commits[i].Instance, commits[i].Program = tx.CommittedBy.Instance(), tx.CommittedBy.Program()
+		view := history.NewView(c.Recorder.History())
+		isHandlerWork := view.HandlerWorkInApp()
+		for i, tx := range c.MatchToExchanges(view, decoded) {
+			commits[i].Instance, commits[i].Program, commits[i].MayBeOfHandler = tx.CommittedBy.Instance(), tx.CommittedBy.Program(), isHandlerWork(tx.CommittedBy)
 		}
 	}
 	return commits, nil
@@ -102,13 +103,13 @@ func (p *parsedLog) rowsOf(ctx context.Context, db database.Database, tx databas
 	return rows, nil
 }
 
-// CallsIn returns the calls of a history. The app may work on one without an answer for ever.
+// CallsIn returns the calls of a history.
 func CallsIn(h []history.Event) (calls []route.Call) {
 	indexByToken := map[string]int{}
 	for _, e := range h {
 		if e.Call != nil {
 			indexByToken[e.Call.Order] = len(calls)
-			calls = append(calls, route.Call{Token: e.Call.Order, Instance: e.Call.Instance, SentAt: e.At, AnsweredAt: math.MaxInt64})
+			calls = append(calls, route.Call{Token: e.Call.Order, Instance: e.Call.Instance, SentAt: e.At, AnsweredAt: route.NoAnswer})
 		} else if e.Answer != nil && e.Answer.Outcome != history.Unknown {
 			calls[indexByToken[e.Answer.Order]].AnsweredAt = e.At
 		}
