@@ -143,8 +143,22 @@ func (t *orderTrace) isGhostOfLaterChange() bool {
 // sentGhostOfRoute reports whether the request itself has sent an event. Its earlier commits then have no part in the ghost.
 func (a appChecks) sentGhostOfRoute() bool {
 	t, isPartOfCall := a.trace, a.sentDuringCalls()
-	hasOwnRelay := len(t.view.Trial.KnownOutbox()) > 0 && t.view.Publisher() == faults.App
-	return t.view.Trial.Route != "" && !hasOwnRelay && t.publishes.Any(func(x *history.Exchange) bool { return isPartOfCall[x.First] })
+	mayBeOfOwnRelay := t.view.Publisher() == faults.App && a.hasRowForEachEvent()
+	return t.view.Trial.Route != "" && !mayBeOfOwnRelay && t.publishes.Any(func(x *history.Exchange) bool { return isPartOfCall[x.First] })
+}
+
+// hasRowForEachEvent is false for a request that sends one event itself, and leaves another to the relay.
+func (a appChecks) hasRowForEachEvent() bool {
+	t, rowCount, isPublished := a.trace, 0, map[history.Carried]bool{}
+	for _, c := range t.orderCommits {
+		rowCount += len(lists.Keep(c.Rows, func(r history.Changed) bool { return r.Adds() && slices.Contains(t.view.Trial.KnownOutbox(), r.Table) }))
+	}
+	for _, x := range t.publishes {
+		for _, e := range x.CarriedEvents {
+			isPublished[e] = true
+		}
+	}
+	return rowCount > 0 && rowCount >= len(isPublished)
 }
 
 // committedRowBeforePublish reports whether the app committed some row for the order before its event was published.

@@ -32,10 +32,12 @@ func TestALaterOutputIsAGhostIfItNamesItsUncommittedRow(t *testing.T) {
 		uncommitted   string
 		hasDoubt      bool
 	}{
-		"before its row":      {`{"type":"founded","team_id":2}`, team, "founded", false},
-		"after its row":       {team, `{"type":"founded","team_id":2}`, "", false},
-		"without its key":     {`{"type":"founded","title":"Owls"}`, team, "", true},
-		"record of a sending": {`{"type":"founded","user_id":1001,"mail_id":2}`, rowOf(outboxrow.Insert, "mails", "2"), "", false},
+		"before its row":        {`{"type":"founded","team_id":2}`, team, "founded", false},
+		"after its row":         {team, `{"type":"founded","team_id":2}`, "", false},
+		"without its key":       {`{"type":"founded","title":"Owls"}`, team, "", true},
+		"beside an earlier row": {`{"type":"founded","user_id":1001,"id":2001}`, rowOf(outboxrow.Insert, "teams", "2001"), "founded", false},
+		"extension of that row": {`{"type":"founded","user_id":1001}`, rowOf(outboxrow.Insert, "profiles", "1001"), "", false},
+		"record of a sending":   {`{"type":"founded","user_id":1001,"mail_id":2}`, rowOf(outboxrow.Insert, "mails", "2"), "", false},
 	} {
 		l := lessonOfSteps(rowOf(outboxrow.Insert, "users", "1001"), `{"type":"joined","id":1001}`, c.first, c.second)
 		r := mustLearn(t, l)

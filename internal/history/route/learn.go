@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
@@ -95,7 +94,7 @@ func (r *Route) addOutputs(events []event, commits []Commit) []event {
 		for _, value := range append(keysOf(row), valuesOf(row)...) {
 			isStored[value] = true
 		}
-		for _, key := range lists.Keep(keysOf(row), func(key string) bool { return strings.Trim(key, "0123456789") == "" }) {
+		for _, key := range lists.Keep(keysOf(row), isNumber) {
 			tableByNumber[key] = row.Table
 		}
 	}

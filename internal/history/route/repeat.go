@@ -42,7 +42,7 @@ func (r *Route) FreshRequest(l Lesson) manifest.Request {
 	}
 	var pairs []string
 	for _, w := range lists.Keep(writesOf(l), func(w write) bool { return w.Adds() }) {
-		for _, key := range lists.Keep(keysAndReferencesOf(w.Change), func(key string) bool { return !isOld[key] && strings.Trim(key, "0123456789") != "" }) {
+		for _, key := range lists.Keep(keysAndReferencesOf(w.Change), func(key string) bool { return !isOld[key] && !isNumber(key) }) {
 			escaped := url.QueryEscape(key)
 			pairs = append(pairs, `"`+key+`"`, `"`+freshValue(key)+`"`, "="+escaped, "="+freshValue(escaped))
 		}

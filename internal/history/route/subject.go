@@ -53,6 +53,20 @@ func (e event) surelyNames(w write) bool {
 	return e.hasFieldFor(w.Change) || slices.ContainsFunc(keysOf(w.Change), func(key string) bool { return len(key) >= minNameLength && e.has(key) })
 }
 
+// hasNewSerialOf reports whether the event has the number that the database has given the row, so that the insert came first.
+// A row that extends an earlier one has that one's number.
+func (e event) hasNewSerialOf(w write, all []write) bool {
+	isEarlier := func(number string) bool {
+		return slices.ContainsFunc(all, func(other write) bool {
+			return other.commit < w.commit && slices.Contains(valuesOf(other.Change), number)
+		})
+	}
+	return slices.ContainsFunc(w.Row, func(c outboxrow.Column) bool {
+		isSerial := slices.Equal(w.Definition.Key, []string{c.Name}) && len(c.Value) >= minNameLength && isNumber(c.Value)
+		return isSerial && e.has(c.Value) && !isEarlier(c.Value)
+	})
+}
+
 // mayReport is for a message without any key, such as a mail about a cancellation. The log has only the key of a deleted row.
 func (e event) mayReport(w write) bool {
 	isRoutine := w.mayRecordSending() || sessionNamePattern.MatchName(w.Table)
@@ -82,7 +96,8 @@ func fromSubject(writes []write, e event, releasedAt time.Duration) []write {
 		return writes
 	}
 	// Whatever else an event names, it is wrong without the new row that it announces.
-	if announced := lists.Keep(named, func(w write) bool { return w.at > releasedAt && w.Adds() && e.hasFieldFor(w.Change) }); len(announced) > 0 {
+	isAnnounced := func(w write) bool { return e.hasFieldFor(w.Change) || e.hasNewSerialOf(w, writes) }
+	if announced := lists.Keep(named, func(w write) bool { return w.at > releasedAt && w.Adds() && isAnnounced(w) }); len(announced) > 0 {
 		return announced
 	}
 	subject, values := named[0], valuesOf(named[0].Change)

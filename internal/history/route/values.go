@@ -30,6 +30,8 @@ var (
 
 func looksLikeID(text string) bool { return idPattern.MatchString(text) }
 
+func isNumber(text string) bool { return strings.Trim(text, "0123456789") == "" }
+
 func hasGeneratedPart(text string) bool {
 	return slices.ContainsFunc(generatedPattern.FindAllString(text, -1), looksLikeID)
 }
