@@ -240,6 +240,9 @@ func (r *Run) addRoutes(out *report.Result) {
 		}
 	}
 	out.SilentRoutes, out.Why, out.HasNoOrder = r.routes.Silent, append(out.Why, r.routes.Doubts...), !r.hasOrder()
+	if len(r.Options.Incidents) > 0 { // they play only the repeated route, which the path of an event names
+		out.Routes, out.SilentRoutes = nil, nil
+	}
 }
 
 // hasTriedAllFaults reports whether the run has passed all its cells, and no option has narrowed them.

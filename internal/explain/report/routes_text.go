@@ -33,9 +33,12 @@ func (r Result) showRoutes() (list []shownRoute) {
 			violation = "its relay, " + shared
 		}
 		verdict := "no bug seen" // some of its trials may be missing, or have no verdict
-		if !isJudged {
+		switch {
+		case route.WhyUnjudged != "":
 			verdict = "not judged"
-		} else if r.Verdict == properties.Pass {
+		case !isJudged:
+			verdict = "not reached"
+		case r.Verdict == properties.Pass:
 			verdict = "pass"
 		}
 		list = append(list, shownRoute{route, countWithNoun(route.Cells, "fault"), cmp.Or(violation, verdict), isJudged})
@@ -96,10 +99,7 @@ func (r Result) describeRouteCount() string {
 	}
 	judged := slices.DeleteFunc(r.showRoutes(), func(s shownRoute) bool { return !s.isJudged })
 	count := fmt.Sprintf("%d of %s", len(judged), countWithNoun(len(r.Routes), "route"))
-	if r.Verdict == properties.UnknownResult { // "no verdict in 11 of 12 routes" would say the opposite
-		return ", with " + count + " judged"
-	}
-	return " in " + count
+	return ", with " + count + " judged" // "1 bug in 11 of 12 routes" would accuse them all
 }
 
 // routeLines never shortens a name, because routes often differ only at their ends.
