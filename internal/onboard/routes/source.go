@@ -71,12 +71,7 @@ func (s source) runCommand(ctx context.Context, app service) error {
 	proxy.Attach(ctx, app)
 	var output lastLines
 	spec := proc.Spec{Name: "requests.run", Argv: call.Argv, Dir: s.CommandDir(manifest.Command{Dir: s.Requests.Dir}), Guard: s.session.Guard, OnLine: output.add}
-	if s.Isolate {
-		if err := proxy.ShareServers(ctx, s.session.RoleCommand, &spec); err != nil {
-			return err
-		}
-	}
-	command, err := proc.Start(ctx, spec)
+	command, err := proxy.StartCommand(ctx, spec, s.Isolate, s.session.RoleCommand)
 	if err != nil {
 		return errorOfRequests("write the program and its arguments as a list", "%v", err)
 	}

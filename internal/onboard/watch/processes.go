@@ -72,7 +72,7 @@ func (in *Init) whyNotStartable(d hints.Deployed) string {
 	case !d.RunsWith(in.app()) && !d.RunsWith(in.proposedRelay):
 		return d.WhyInactive()
 	case !in.Draft.Manifest.Isolate:
-		return "init tries it only in isolation"
+		return "init tries it only in isolation, so give it with --consumer or --relay"
 	}
 	return ""
 }

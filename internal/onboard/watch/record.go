@@ -152,6 +152,9 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings,
 	if failure := r.commandFailure(); failure != "" {
 		r.tell("record", "%s. Only the requests that have worked count.", failure)
 	}
+	if r.proxy != nil && r.proxy.UsedPort() != r.proxy.Port {
+		r.tell("record", "The requests went to port %d, so the service was offered there too.", r.proxy.UsedPort())
+	}
 	if r.Close(); err != nil {
 		return nil, err
 	}
@@ -298,23 +301,14 @@ func (r *Recorder) invite(ctx context.Context) (err error) {
 		r.tell("record", "The service is at http://localhost:%d. Do all that should be tested, then press Enter here.", r.proxy.Port)
 	default:
 		r.tell("record", "The service is at http://localhost:%d until %s has ended.", r.proxy.Port, r.Command[0])
+		spec := proc.Spec{Name: "the command after --", Argv: r.Command, Guard: r.session.Guard, OnLine: r.showOutput}
 		// The command outlives this start of the service.
-		r.command, err = r.startCommand(context.WithoutCancel(ctx))
+		r.command, err = r.proxy.StartCommand(context.WithoutCancel(ctx), spec, r.in.Draft.Manifest.Isolate, r.session.RoleCommand)
 	}
 	if err != nil {
 		return RecordError{err}
 	}
 	return nil
-}
-
-func (r *Recorder) startCommand(ctx context.Context) (*proc.Process, error) {
-	spec := proc.Spec{Name: "the command after --", Argv: r.Command, Guard: r.session.Guard, OnLine: r.showOutput}
-	if r.in.Draft.Manifest.Isolate {
-		if err := r.proxy.ShareServers(ctx, r.session.RoleCommand, &spec); err != nil {
-			return nil, err
-		}
-	}
-	return proc.Start(ctx, spec)
 }
 
 func (r *Recorder) showOutput(line string) {

@@ -46,7 +46,7 @@ type Proxy struct {
 	server   *http.Server
 	serving  sync.WaitGroup
 	usedPort atomic.Int64
-	// network is nil until [Proxy.ShareServers].
+	// network is that of [Proxy.StartCommand], or nil.
 	network *isolate.Namespace
 
 	mu           sync.Mutex

@@ -10,16 +10,18 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
-// ShareServers gives a test command a network in which each database and each broker is the service's, because tests fill and
-// empty them. All other connections lead where they would without it. The network lasts until [Proxy.Close].
-func (p *Proxy) ShareServers(ctx context.Context, self isolate.SelfCommand, command *proc.Spec) (err error) {
-	if p.network == nil {
-		p.network, err = isolate.Open(ctx, isolate.Options{SelfCommand: self, Guard: command.Guard, Routes: isolate.Routes{DialAll: p.dialForCommand}})
+// StartCommand starts a test command. If the service is isolated, the command gets a network in which each database and each broker
+// is the service's, because tests fill and empty them. All other connections lead where they would without it.
+func (p *Proxy) StartCommand(ctx context.Context, command proc.Spec, isIsolated bool, self isolate.SelfCommand) (_ *proc.Process, err error) {
+	if isIsolated && p.network == nil {
+		if p.network, err = isolate.Open(ctx, isolate.Options{SelfCommand: self, Guard: command.Guard, Routes: isolate.Routes{DialAll: p.dialForCommand}}); err != nil {
+			return nil, err
+		}
 	}
-	if err == nil {
+	if isIsolated {
 		command.Launch = p.network.Launch
 	}
-	return err
+	return proc.Start(ctx, command)
 }
 
 func (p *Proxy) dialForCommand(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
