@@ -170,8 +170,10 @@ func (o *offer) explainUnusable() error {
 		return nil
 	}
 	exchanges := r.proxy.Exchanges()
+	o.reading.Lock()
+	defer o.reading.Unlock()
 	if len(exchanges) == 0 && o.requestCount > 0 {
-		return RecordError{fmt.Errorf("the service answered no request before its client gave up; this is %s", o.app.LogTail())}
+		return RecordError{fmt.Errorf("the service answered no request before its client gave up\n%s", o.app.LogTail())}
 	} else if len(exchanges) == 0 {
 		return RecordError{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port", r.proxy.Port)}
 	}
@@ -179,7 +181,7 @@ func (o *offer) explainUnusable() error {
 		if advice := r.in.adviceOnStub(o.live.Instances.Attempts(), manifest.RoleApp); advice != "" {
 			unusable = errors.New("no write of the service has worked: " + advice)
 		}
-		return RecordError{fmt.Errorf("%w\n  The service answered %s, and this is %s", unusable, describeExchange(exchanges[i]), o.app.LogTail())}
+		return RecordError{fmt.Errorf("%w\n  The service answered %s.\n%s", unusable, describeExchange(exchanges[i]), o.app.LogTail())}
 	}
 	return RecordError{unusable}
 }
