@@ -56,7 +56,7 @@ func (a Attempt) IsToDatabase() bool {
 }
 
 // IsToStore reports whether the client speaks to a server that keeps data for it, which a database and a broker do.
-func (a Attempt) IsToStore() bool {
+func IsToStore(a Attempt) bool {
 	_, isBroker := brokers.Find(func(d brokers.Descriptor) bool { return Protocol(d.Kind) == a.Protocol && !d.IsFinal })
 	return isBroker || a.IsToDatabase()
 }

@@ -25,7 +25,7 @@ func (p *Proxy) StartCommand(ctx context.Context, command proc.Spec, isIsolated 
 }
 
 func (p *Proxy) dialForCommand(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
-	if !a.IsToStore() {
+	if !isolate.IsToStore(a) {
 		return p.dialOnHost(ctx, a)
 	}
 	s, _, err := p.awaitStart(ctx)
