@@ -70,7 +70,7 @@ func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session, pa
 	if c.records {
 		return c.recordRoutes(ctx, s, path)
 	}
-	if !c.service.HasList() {
+	if c.service.ListRequestsWithKey(); !c.service.HasList() {
 		if watched, err = c.service.Watch(ctx, s); err != nil || !c.service.HasList() {
 			return watched, err
 		}

@@ -3,12 +3,12 @@ package main
 import (
 	"context"
 	"errors"
-	"maps"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
@@ -95,13 +95,24 @@ func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, reques
 		return false, nil
 	}
 	c.service.TakeRoutes(requests, routes.Entries(found))
+	for _, r := range found.Judged {
+		if r.KeyKind() == history.GuessedKey {
+			c.service.NoteGuessedKey(r.Name, r.Resend.Key.Rule)
+		}
+	}
 	s.KeepRoutes(found)
 	return true, nil
 }
 
 func (c *initCommand) printRoutes(found sweep.Routes) {
 	for _, r := range found.Judged {
-		c.linePrinter.printLabeledLine("route", "%s owes %s", r.Name, strings.Join(r.Entry().Owes, ", "))
+		entry := r.Entry()
+		if len(entry.Owes) > 0 {
+			c.linePrinter.printLabeledLine("route", "%s owes %s", r.Name, strings.Join(entry.Owes, ", "))
+		}
+		if len(entry.Once) > 0 {
+			c.linePrinter.printLabeledLine("route", "%s may do only once: %s; %s", r.Name, strings.Join(entry.Once, ", "), r.Resend.Key)
+		}
 	}
 	for _, u := range found.Unjudged {
 		c.linePrinter.printLabeledLine("not judged", "%s: %s", u.Name, u.Why)
@@ -126,11 +137,18 @@ func findUpdatesOfRoutes(ctx context.Context, s *session.Session, target manifes
 	return []watch.Update{{Key: watch.RoutesKey, Old: routesAsLists(listed), New: routesAsLists(merged)}}, nil
 }
 
-func routesAsLists(entries map[string]manifest.Route) map[string]map[string][]string {
-	all := map[string]map[string][]string{}
+func routesAsLists(entries map[string]manifest.Route) map[string]map[string]any {
+	all := map[string]map[string]any{}
 	for name, entry := range entries {
-		all[name] = map[string][]string{"decides": entry.Decides, "owes": entry.Owes}
-		maps.DeleteFunc(all[name], func(_ string, list []string) bool { return list == nil })
+		all[name] = map[string]any{}
+		for key, list := range map[string][]string{"decides": entry.Decides, "owes": entry.Owes, "once": entry.Once} {
+			if list != nil {
+				all[name][key] = list
+			}
+		}
+		if entry.Key != "" {
+			all[name]["key"] = entry.Key
+		}
 	}
 	return all
 }

@@ -27,6 +27,7 @@ const (
 	LedgerRestart      = "restart"      // what a server has lost in a restart
 	LedgerOverlooked   = "overlooked"   // the parts of the log's newest messages that name an order and that no rule reads
 	LedgerWitness      = "witness"      // where a trial without faults contradicts the manifest, or goes beyond it
+	LedgerResent       = "resent"       // what the copies of a route's request have done
 	LedgerControl      = "control"      // what the manifest's queries return at a [ControlStop]
 )
 
@@ -89,6 +90,8 @@ type Ledger struct {
 	Unlisted      []string `json:"unlisted,omitempty"`
 	// Stop is set in a control. Committed and Applied then hold only what should not be there yet.
 	Stop ControlStop `json:"stop,omitempty"`
+	// Resent is set in the reading of that name.
+	Resent *Resent `json:"resent,omitempty"`
 	// Restart is set in the reading that follows the restart of a server.
 	Restart *Restart `json:"restart,omitempty"`
 	// Commits lists the committed transactions in the order in which they became visible.

@@ -134,9 +134,35 @@ func (r *Run) withRouteRuns(ofOrders []plan.Run) (runs []plan.Run) {
 		return runs
 	}
 	for _, route := range r.routes.Judged {
-		runs = append(runs, plan.RouteRun(TargetShape(r.Target, 1), route.Name))
+		runs = append(runs, r.runsOf(route)...)
 	}
 	return runs
+}
+
+func (r *Run) runsOf(route *trial.Route) []plan.Run {
+	return plan.RunsOfRoute(TargetShape(r.Target, 1), shapeOf(route))
+}
+
+func shapeOf(r *trial.Route) plan.RouteShape {
+	return plan.RouteShape{
+		Name: r.Name, HasOutputs: len(r.Outputs) > 0 && (r.CanFail() || r.HasLostOutput), Key: r.KeyKind(), HasCalls: r.Resend != nil && r.Resend.HasCalls(), NeedsRetry: r.NeedsRetry(),
+	}
+}
+
+func (r *Run) routeShapes() map[string]plan.RouteShape {
+	shapes := map[string]plan.RouteShape{}
+	for _, route := range r.routes.Judged {
+		shapes[route.Name] = shapeOf(route)
+	}
+	return shapes
+}
+
+// lacksRetry reports whether a scenario hits the app of a route that relies on its sender's retry, and has none. It would go on
+// failing after a correct fix.
+func (r *Run) lacksRetry(s scenario.Scenario) bool {
+	route, placed := r.routeOf(s), len(s.Workload)
+	hitsApp := slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Target().Is(faults.App) })
+	return route != nil && route.NeedsRetry() && route.Repeated == nil && hitsApp && placed == 1 && !s.Races()
 }
 
 // routesForRelays returns one route for each way out of the service that the orders do not take.
@@ -179,7 +205,7 @@ func (r *Run) whyRunIsLeftOut(run plan.Run, t triage.Trial, err error) string {
 	case err != nil || t.InfraErr != nil:
 	case t.Judgement.Verdict == properties.UnknownResult:
 		return "without any fault, " + t.WhyUnknown()
-	case route.HasLostOutput:
+	case route.HasLostOutput, plan.IsResendRun(run.Name):
 	case isRouteRun, run.Name == plan.RunStepwise && !route.CountsPending: // without an outbox, a repeat may owe less by design
 		return describeOtherFootprint(t.Judgement)
 	}
@@ -220,16 +246,15 @@ func (r *Run) addRoutes(out *report.Result) {
 	}
 	var relays []string
 	for _, route := range r.routes.Judged {
+		line := r.lineOf(route)
 		if route.HasRelay() {
 			relays = lists.AppendNew(relays, route.Relay())
+			line.Relay = slices.Index(relays, route.Relay()) + 1
 		}
-		entry, why := route.Entry(), r.whyLeftOut(plan.RunOfRoute(route.Name))
-		if cellsByRoute[route.Name] == 0 && r.hasTriedAllFaults(*out) {
-			why = cmp.Or(why, "no fault fired during its request")
+		if line.Cells = cellsByRoute[route.Name]; line.Cells+line.Races == 0 && r.hasTriedAllFaults(*out) {
+			line.WhyUnjudged = cmp.Or(line.WhyUnjudged, "no fault fired during its request")
 		}
-		out.Routes = append(out.Routes, report.Route{
-			Name: route.Name, Decides: entry.Decides, Owes: entry.Owes, Cells: cellsByRoute[route.Name], Relay: slices.Index(relays, route.Relay()) + 1, WhyUnjudged: why, LeftOut: route.LeftOut,
-		})
+		out.Routes = append(out.Routes, line)
 	}
 	for _, u := range r.routes.Unjudged {
 		out.Routes = append(out.Routes, report.Route{Name: u.Name, WhyUnjudged: u.Why})
@@ -243,6 +268,19 @@ func (r *Run) addRoutes(out *report.Result) {
 	if len(r.Options.Incidents) > 0 { // they play only the repeated route, which the path of an event names
 		out.Routes, out.SilentRoutes = nil, nil
 	}
+}
+
+// lineOf returns what the route's fault-free runs have shown.
+func (r *Run) lineOf(route *trial.Route) report.Route {
+	entry := route.Entry()
+	line := report.Route{Name: route.Name, Decides: entry.Decides, Owes: entry.Owes, Once: entry.Once, LeftOut: route.LeftOut}
+	for _, run := range r.runsOf(route) {
+		line.WhyUnjudged = cmp.Or(line.WhyUnjudged, r.whyLeftOut(run.Name))
+		if _, isRecorded := r.Recorder.recordingOfRun(run.Name); isRecorded && run.Scenario.Races() {
+			line.Races++
+		}
+	}
+	return line
 }
 
 // hasTriedAllFaults reports whether the run has passed all its cells, and no option has narrowed them.

@@ -176,7 +176,7 @@ func (r *Run) planOptions() plan.Options {
 		Faults: r.Options.Faults, PointFilter: r.Options.PointFilter, HasSingleOrder: r.Options.Orders == 1, UsesChains: r.Options.MaxChainLength > 1,
 		AutoCommitInterval: r.Servers.AutoCommitInterval, LeaseByRole: leases, HarnessWritesOrders: len(r.Target.App.SQL) > 0,
 		Broker: r.Servers.Broker, CannotSilence: r.Servers.CannotSilence, Quick: r.Options.Quick, SharesStarts: r.sharesStarts(),
-		HasOwnConsumer: !r.Target.HasBuiltinConsumer(), FailedBefore: r.failedBefore, RoutesForRelays: r.routesForRelays(),
+		HasOwnConsumer: !r.Target.HasBuiltinConsumer(), FailedBefore: r.failedBefore, RoutesForRelays: r.routesForRelays(), RouteByName: r.routeShapes(),
 	}
 }
 

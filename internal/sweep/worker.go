@@ -62,7 +62,7 @@ func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Op
 		return trial.Outcome{}, trial.ErrGivenUp
 	}
 	o.OnWait, o.OnWork = w.run.progress.reportWait, w.run.progress.reportWork
-	if len(s.Operations()) > 0 {
+	if len(s.Operations()) > 0 && w.run.routeOf(s) == nil {
 		return w.executeWithOperations(ctx, s, o)
 	}
 	return w.executeOnJob(ctx, s, o)
@@ -155,7 +155,7 @@ func (w Worker) RunInParallel(ctx context.Context, n int, do func(context.Contex
 
 // SupportsScenario implements [triage.Executor].
 func (w Worker) SupportsScenario(s scenario.Scenario) bool {
-	return s.Validate() == nil && CheckScenario(s, w.run.Target) == nil && w.run.whyRouteDoesNotFit(s) == ""
+	return s.Validate() == nil && CheckScenario(s, w.run.Target) == nil && w.run.whyRouteDoesNotFit(s) == "" && !w.run.lacksRetry(s)
 }
 
 // BudgetSpent implements [triage.Executor].
@@ -179,8 +179,8 @@ func (w Worker) ReplayCommand(s scenario.Scenario) string {
 	target, orders := TargetName(w.run.Target), strconv.Itoa(len(placed))
 	shape := TargetShape(w.run.Target, len(placed))
 	runs := plan.Runs(shape)
-	if s.Route != w.run.Baselines.defaultRoute && s.Route != "" {
-		runs = []plan.Run{plan.RouteRun(shape, s.Route)}
+	if route := w.run.routeOf(s); route != nil && (s.Route != w.run.Baselines.defaultRoute || len(s.Operations()) > 0) {
+		runs = w.run.runsOf(route)
 	}
 	for _, run := range runs {
 		if len(s.Segments)+len(s.Pooler) > 0 || s.Sequences > 0 || s.Watch != "" || s.Pace != run.Scenario.Pace || s.Replicas != run.Scenario.Replicas || !reflect.DeepEqual(s.Workload, run.Scenario.Workload) {

@@ -107,6 +107,9 @@ func (l *Live) SkipWhileIdle(ctx context.Context, end time.Duration) error {
 
 // SkipIfIdle moves the clock by at most one step if the target is idle, and reports whether it did.
 func (l *Live) SkipIfIdle(ctx context.Context, step time.Duration) (bool, error) {
+	if !l.trial.nemesis.AreFaultsWaiting() {
+		return false, nil
+	}
 	return l.trial.skipper.SkipAtMost(ctx, step)
 }
 

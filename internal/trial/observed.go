@@ -117,3 +117,32 @@ func (o *Observed) ReadRows(ctx context.Context, rows []route.OldRow) []route.Re
 	}
 	return read
 }
+
+// AwaitRest returns when the service has done nothing for the rest time, on its own clock. One that never rests gets ten such times.
+func (o *Observed) AwaitRest(ctx context.Context, b route.Background) error {
+	const steps, longestStep, maxRounds = 6, 5 * time.Second, 10
+	begin := o.Elapsed()
+	idleTime := func() time.Duration { // a worker that is slow to start, or that a busy machine holds up, is not at rest
+		if b.IsAlwaysBusy {
+			return o.Elapsed()
+		}
+		return o.Elapsed() - o.BusyTime
+	}
+	for changedAt, traffic, work := idleTime(), 0, 0; idleTime() < changedAt+b.RestTime && o.Elapsed() < begin+maxRounds*b.RestTime; {
+		if err := o.Pause(ctx, min(b.RestTime/steps, longestStep)); err != nil {
+			return err
+		}
+		if o.TrafficCount() == traffic {
+			continue
+		}
+		traffic = o.TrafficCount()
+		a, err := o.Activity(ctx, begin, false)
+		if err != nil {
+			return err
+		}
+		if count := b.CountWork(a); count != work {
+			work, changedAt = count, idleTime()
+		}
+	}
+	return o.DB.FlushCommits(ctx)
+}

@@ -79,6 +79,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		t.notes.SetSubjects(t.stream.Topics())
 	}
 	t.recorder.ReportPublishesTo(t.stream)
+	t.sender = newSender(t)
 	if t.scenario.CountOnlyEvents {
 		t.recorder.CountOnlyEventsOf(j.eventReader)
 	}
@@ -87,7 +88,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 			if caller := t.callerOn(o.Link); caller != "" {
 				t.recorder.ObserveCall(caller, o)
 			}
-			if l.LeadsToStub(o.Link) {
+			if t.sender.observe(o); l.LeadsToStub(o.Link) {
 				t.live.observe(o)
 				return
 			}

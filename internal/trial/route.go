@@ -41,6 +41,8 @@ func (j *Job) executeRoute(ctx context.Context, s scenario.Scenario, baseline *p
 	r := o.Route.Route
 	if len(placed) > 1 {
 		r = o.Route.Repeated
+	} else if len(s.Operations()) > 0 {
+		r = r.ForResend()
 	}
 	s.Route = r.Name
 	o.State, o.SharedSetup, o.ReadsControls, o.Learned.Outbox = o.Route.State, nil, false, r.Outbox
@@ -80,8 +82,12 @@ func (t *trial) writeNotDue(e properties.Event) {
 func WhyRouteDoesNotFit(r *Route, s scenario.Scenario) string {
 	placed, aborted := s.Orders()
 	switch {
-	case len(placed) == 0 || len(aborted)+len(s.Operations()) > 0:
-		return "the workload of a route only places orders"
+	case len(placed) == 0 || len(aborted) > 0:
+		return "the workload of a route only places orders, or sends its request again"
+	case len(s.Operations()) > 0 && (len(placed) > 1 || len(s.Segments) > 0):
+		return "a request that is sent again must be the only order of its scenario"
+	case len(s.Operations()) > 0 && r.Resend == nil:
+		return r.Name + " has no key and no call of its own, so a second request is a second order"
 	case len(placed) > 1 && r.Repeated == nil:
 		return "it has several orders, and " + r.Name + " cannot be repeated with fresh values"
 	case len(s.PoisonOrders()) > 0 || s.Watch != "":

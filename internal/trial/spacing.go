@@ -56,6 +56,8 @@ func (o *Observed) HoldDeliveryToApp(ctx context.Context) (stop func()) {
 		select {
 		case <-ctx.Done():
 		case <-hold.Held(): // the request may be waiting for this very message
+			ctx, cancel := context.WithTimeout(ctx, outlook.AnswerTime/2) // the request's own timeout is on the real clock
+			defer cancel()
 			o.AwaitIdle(ctx, outlook.AnswerTime/2)
 		}
 	})

@@ -40,9 +40,10 @@ type trial struct {
 	baseline    *properties.Baseline // may be nil
 	options     Options
 	route       *route.Route // nil unless the orders are requests of a route
-	dryRun      *dryRun      // nil in a trial that will be judged
-	live        *Live        // nil unless the caller operates the trial
-	watcher     Watcher      // may be nil
+	sender      *sender
+	dryRun      *dryRun // nil in a trial that will be judged
+	live        *Live   // nil unless the caller operates the trial
+	watcher     Watcher // may be nil
 	limits      outlook.Limits
 	orderFinder *manifest.OrderFinder
 	cancel      context.CancelCauseFunc // ends the context of the whole trial
@@ -108,6 +109,9 @@ func (t *trial) run(ctx context.Context, logs string) error {
 		defer func() { t.endSlowPace() }()
 		// The roles start and the orders are placed. Meanwhile the proxies and the nemesis inject the faults.
 		if err := t.playSegments(ctx); err != nil || t.segmentSkipReason != "" {
+			return err
+		}
+		if err := t.sender.finish(ctx); err != nil {
 			return err
 		}
 		if complete, err := t.awaitFinalDrain(ctx); err != nil || !complete {

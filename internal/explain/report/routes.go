@@ -11,9 +11,12 @@ import (
 // Route is one kind of request of the manifest's key requests, and what the run did with it.
 type Route struct {
 	Name string `json:"name"`
-	// Decides and Owes are written as in a manifest.
+	// Decides, Owes and Once are written as in a manifest.
 	Decides []string `json:"decides,omitempty"`
 	Owes    []string `json:"owes,omitempty"`
+	Once    []string `json:"once,omitempty"`
+	// Races counts the trials that have sent two copies of the request at once.
+	Races int `json:"races,omitempty"`
 	// Cells counts the exercised cells. Those of a relay count for one of its routes.
 	Cells int `json:"cells"`
 	// Relay is the same number for the routes that share the faults of a relay. It is 0 for a route without one.
@@ -40,8 +43,8 @@ func mergeRoutes(parts []Result) (merged []Route) {
 // plus adds another shard's part. A route that one shard could not judge lacks that shard's faults, so it stays unjudged.
 func (r Route) plus(other Route) Route {
 	r.Cells, r.WhyUnjudged = r.Cells+other.Cells, cmp.Or(r.WhyUnjudged, other.WhyUnjudged)
-	if len(r.Owes) == 0 {
-		r.Decides, r.Owes, r.Relay = other.Decides, other.Owes, other.Relay
+	if r.Races = max(r.Races, other.Races); len(r.Owes)+len(r.Once) == 0 {
+		r.Decides, r.Owes, r.Once, r.Relay = other.Decides, other.Owes, other.Once, other.Relay
 	}
 	r.LeftOut = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.LeftOut, other.LeftOut))))
 	return r
@@ -79,5 +82,5 @@ func isCauseInRelay(cause string) bool {
 // mayBeOfRoute is false if the row's run is named after another route.
 func (r Row) mayBeOfRoute(route string) bool {
 	name, isRouteRun := strings.CutPrefix(r.Run, "route ")
-	return !isRouteRun || name == route
+	return !isRouteRun || name == route || strings.HasPrefix(name, route+", ")
 }

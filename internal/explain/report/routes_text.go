@@ -26,11 +26,12 @@ func withRoute(route, text string) string {
 }
 
 func (r Result) showRoutes() (list []shownRoute) {
+	violationByRelay := r.violationsOfRelays()
 	for _, route := range r.Routes {
 		violation := describeWorst(r.findingsIn(route.Name))
-		isJudged := route.WhyUnjudged == "" && (route.Cells > 0 || violation != "")
-		if shared := describeWorst(r.findingsInRelayOf(route)); violation == "" && shared != "" {
-			violation = "its relay, " + shared
+		isJudged := route.WhyUnjudged == "" && (route.Cells+route.Races > 0 || violation != "")
+		if violation == "" && violationByRelay[route.Relay] != "" {
+			violation = "its relay, " + violationByRelay[route.Relay]
 		}
 		verdict := "no bug seen" // some of its trials may be missing, or have no verdict
 		switch {
@@ -41,7 +42,14 @@ func (r Result) showRoutes() (list []shownRoute) {
 		case r.Verdict == properties.Pass:
 			verdict = "pass"
 		}
-		list = append(list, shownRoute{route, countWithNoun(route.Cells, "fault"), cmp.Or(violation, verdict), isJudged})
+		count := countWithNoun(route.Cells, "fault")
+		if route.Races > 0 {
+			count += ", " + countWithNoun(route.Races, "race")
+		}
+		if len(route.Owes) == 0 {
+			route.Owes = route.Once
+		}
+		list = append(list, shownRoute{route, count, cmp.Or(violation, verdict), isJudged})
 	}
 	return list
 }
@@ -59,14 +67,18 @@ func (r Result) findingsIn(route string) (list []Finding) {
 	return slices.DeleteFunc(list, func(f Finding) bool { return f.Route != route || f.severity() == onlyInforms })
 }
 
-// findingsInRelayOf returns what the faults of a route's relay have shown, with whichever route they were tried.
-func (r Result) findingsInRelayOf(route Route) (list []Finding) {
-	for _, other := range r.Routes {
-		if route.Relay != 0 && other.Relay == route.Relay {
-			list = append(list, r.findingsIn(other.Name)...)
+// violationsOfRelays says what the faults of each relay have shown, with whichever route they were tried.
+func (r Result) violationsOfRelays() map[int]string {
+	foundByRelay, texts := map[int][]Finding{}, map[int]string{}
+	for _, route := range r.Routes {
+		if route.Relay != 0 {
+			foundByRelay[route.Relay] = append(foundByRelay[route.Relay], r.findingsIn(route.Name)...)
 		}
 	}
-	return slices.DeleteFunc(list, func(f Finding) bool { return !IsInRelay(f.sighting().Sighting) })
+	for relay, found := range foundByRelay {
+		texts[relay] = describeWorst(slices.DeleteFunc(found, func(f Finding) bool { return !IsInRelay(f.sighting().Sighting) }))
+	}
+	return texts
 }
 
 // describeWorst returns a text such as "lost: payments.py:41", or "".

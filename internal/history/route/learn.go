@@ -25,6 +25,8 @@ type Activity struct {
 type Lesson struct {
 	Activity
 	Calls []Call
+	// Again is what a second copy of the request has done after that. It is nil if none was sent, or if it was turned away for its pace.
+	Again *Activity
 	// EarlierRows are the changes of the earlier requests. The log of a database lacks the old version of a row.
 	EarlierRows []outboxrow.Change
 	Background  Background
@@ -157,13 +159,13 @@ func (r *Route) addDecision(d *decider, e event, row *write, call Call, earlier 
 	} else {
 		due, first, isFound = d.decideByTime(e, isDirect)
 	}
-	mayBeLookup := isDirect && e.Destination.takesCalls() && !e.hasTypeField
+	mayBeLookup := isDirect && e.Destination.takesCalls() && (!e.hasTypeField || e.hasIdempotencyKey())
 	switch {
 	case !isFound:
 		o.Due = append(o.Due, Decision{})
 		return nil
 	case mayBeLookup && due.at > e.At:
-		r.LeftOut = lists.AppendNew(r.LeftOut, "the call "+e.eventType+" before its commit, which may be a lookup or a charge")
+		r.LeftOut = lists.AppendNew(r.LeftOut, "whether the call "+e.eventType+" may go without its commit, because it may be a lookup or a charge")
 		return nil
 	}
 	decision, isEarly := d.decisionAt(due), first.at > releasedAt
@@ -171,6 +173,7 @@ func (r *Route) addDecision(d *decider, e event, row *write, call Call, earlier 
 		return w.commit == due.commit && e.surelyNames(w) && !w.mayRecordSending()
 	})
 	o.Due, o.IsEarly = append(o.Due, decision), o.IsEarly || isEarly && decision.IsRequired
+	r.mayLeaveGhost = r.mayLeaveGhost || isEarly && !e.hasIdempotencyKey()
 	if isEarly && !decision.IsRequired && slices.ContainsFunc(earlier, func(w write) bool { return w.commit < first.commit }) {
 		r.Doubt = "sends " + e.eventType + " before it commits " + changeOf(first.Change).String() + ", and the message does not show whether it is about that row"
 	}

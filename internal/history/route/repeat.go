@@ -15,9 +15,17 @@ import (
 
 // This file turns a route into an order: a request that can be sent again and again, as batches, races and incidents need it.
 
-// MayRepeat reports whether each call may leave rows of its own before its answer.
+// MayRepeat reports whether each call may leave rows of its own before its answer. Orders get no retry, so a request that may
+// rely on one must do all its work in one commit.
 func (r *Route) MayRepeat(l Lesson) bool {
-	return r.First.Kind == outboxrow.Insert && !r.HasLostOutput && slices.ContainsFunc(writesOf(l), func(w write) bool {
+	writes := writesOf(l)
+	if r.First.Kind != outboxrow.Insert || r.HasLostOutput || len(r.Outputs) == 0 {
+		return false
+	}
+	if r.NeedsRetry() && (writes[0].commit != writes[len(writes)-1].commit || slices.ContainsFunc(r.Outputs, func(o Output) bool { return o.IsDirect })) {
+		return false
+	}
+	return slices.ContainsFunc(writes, func(w write) bool {
 		return changeOf(w.Change) == r.First && l.Calls[0].isOpenAt(w.at)
 	})
 }
@@ -43,9 +51,11 @@ func (r *Route) FreshRequest(l Lesson) manifest.Request {
 	var pairs []string
 	for _, w := range lists.Keep(writesOf(l), func(w write) bool { return w.Adds() }) {
 		for _, key := range lists.Keep(keysAndReferencesOf(w.Change), func(key string) bool { return !isOld[key] && !isNumber(key) }) {
-			escaped := url.QueryEscape(key)
-			pairs = append(pairs, `"`+key+`"`, `"`+freshValue(key)+`"`, "="+escaped, "="+freshValue(escaped))
+			pairs = append(pairs, pairsFor(key)...)
 		}
+	}
+	if key := KeyOf(r.Request).Value; key != "" {
+		pairs = append(pairs, pairsFor(key)...)
 	}
 	fresh := r.Request
 	fresh.Body, fresh.Headers = strings.NewReplacer(pairs...).Replace(fresh.Body), maps.Clone(fresh.Headers)
@@ -55,6 +65,11 @@ func (r *Route) FreshRequest(l Lesson) manifest.Request {
 		}
 	}
 	return fresh
+}
+
+func pairsFor(key string) []string {
+	escaped := url.QueryEscape(key)
+	return []string{`"` + key + `"`, `"` + freshValue(key) + `"`, "=" + escaped, "=" + freshValue(escaped)}
 }
 
 func freshValue(value string) string {

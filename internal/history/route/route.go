@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -43,11 +44,16 @@ type Route struct {
 	HasLostOutput bool
 	// IsRepeated means that each call has fresh values, and that [Output.Name] tells their outputs apart.
 	IsRepeated bool
-	// OldRows has the rows that the consumers update, as they were before the request. The log has only their new versions.
+	// OldRows has each updated row as it was before the request. The log has only the new version.
 	OldRows []outboxrow.Change
+	// Resend is nil if a second copy of the request could do no harm. IsResent marks the result of [Route.ForResend].
+	Resend   *Resend
+	IsResent bool
 
 	// commitsLate means that the request's work goes on after its answer.
 	commitsLate bool
+	// mayLeaveGhost means that a message without an idempotency key precedes its commit.
+	mayLeaveGhost bool
 	// listed is the argument of [Route.Owe].
 	listed []string
 	// marks are those of a row that has been sent, as [outboxrow.Row.MarksSince] lists them.
@@ -141,6 +147,9 @@ func (r *Route) Entry() (entry manifest.Route) {
 				}
 			}
 		}
+	}
+	if entry.Once = r.Resend.Lines(); r.KeyKind() == history.SureKey {
+		entry.Key = r.Resend.Key.Rule
 	}
 	return entry
 }

@@ -44,6 +44,10 @@ func Merge(listed, seen map[string]manifest.Route) (merged map[string]manifest.R
 				entry.Owes, hasGrown = append(slices.Clip(entry.Owes), line), true
 			}
 		}
+		if entry.Key == "" && entry.Once == nil && len(entry.Owes) > 0 {
+			entry.Key, entry.Once = seen[name].Key, seen[name].Once
+			hasGrown = hasGrown || entry.Once != nil
+		}
 		merged[name] = entry
 	}
 	return merged, hasGrown || len(merged) > len(listed)

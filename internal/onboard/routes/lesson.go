@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -65,10 +65,10 @@ func (l *lesson) hasLostFootprint() bool {
 }
 
 func (p *playback) tryLesson(ctx context.Context, job sweep.RequestObserver, s sample, session []manifest.Request) (*lesson, error) {
-	b := p.background
+	b, isLearned := p.background, false
 	l := &lesson{sample: &s, Lesson: route.Lesson{Background: b}, oldRows: p.oldRows, session: session}
 	err := job.ObserveRequests(ctx, s.state, func(ctx context.Context, o *trial.Observed) (err error) {
-		if err := awaitRest(ctx, o, b); err != nil {
+		if err := o.AwaitRest(ctx, b); err != nil {
 			return err
 		}
 		if err := o.DB.SeparateSequences(ctx); err != nil { // so a number names one row, in the trials too
@@ -77,16 +77,21 @@ func (p *playback) tryLesson(ctx context.Context, job sweep.RequestObserver, s s
 		if l.stateAtRest, err = o.SaveState(ctx); err != nil {
 			return err
 		}
-		l.Lesson, err = l.send(ctx, o, s.request, 1)
-		return err
+		if l.Lesson, err = l.send(ctx, o, s.request, 1); err != nil {
+			return err
+		}
+		isLearned = true
+		return l.sendAgain(ctx, o)
 	})
-	if why := describeTargetError(ctx, err); why != "" {
+	if why := describeTargetError(ctx, err); why != "" && isLearned {
+		l.Again = nil // the second copy has ended a process, which a trial will show if the request has a key
+	} else if why != "" {
 		l.whyFailed = "when it was sent again to new processes, " + why
 		return l, nil
 	} else if err != nil {
 		return nil, err
 	}
-	r, err := route.Learn(l.Lesson, nil)
+	r, err := l.routeFor(manifest.Route{})
 	if err == nil {
 		l.entry, l.newStates = r.Entry(), r.NewStates()
 	}
@@ -117,7 +122,7 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 			return seen, failure
 		}
 	}
-	if err := awaitRest(ctx, o, l.Background); err != nil {
+	if err := o.AwaitRest(ctx, l.Background); err != nil {
 		return seen, err
 	}
 	stopSpacing()
@@ -129,44 +134,44 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 	return seen, err
 }
 
-// awaitRest returns when the service has done nothing for the rest time, on its own clock. One that never rests gets ten such times.
-func awaitRest(ctx context.Context, o *trial.Observed, b route.Background) error {
-	const steps, longestStep, maxRounds = 6, 5 * time.Second, 10
+// sendAgain sets [route.Lesson.Again]. Only for a request with a key is it worth waiting for what follows the answer.
+func (l *lesson) sendAgain(ctx context.Context, o *trial.Observed) error {
 	begin := o.Elapsed()
-	idleTime := func() time.Duration { // a worker that is slow to start, or that a busy machine holds up, is not at rest
-		if b.IsAlwaysBusy {
-			return o.Elapsed()
-		}
-		return o.Elapsed() - o.BusyTime
+	if a := o.Place(ctx, scenario.Order{Order: "o1"}); a.Response.Status == 0 || a.Response.Status == http.StatusTooManyRequests {
+		return nil
 	}
-	for changedAt, traffic, work := idleTime(), 0, 0; idleTime() < changedAt+b.RestTime && o.Elapsed() < begin+maxRounds*b.RestTime; {
-		if err := o.Pause(ctx, min(b.RestTime/steps, longestStep)); err != nil {
-			return err
-		}
-		if o.TrafficCount() == traffic {
-			continue
-		}
-		traffic = o.TrafficCount()
-		a, err := o.Activity(ctx, begin, false)
-		if err != nil {
-			return err
-		}
-		if count := b.CountWork(a); count != work {
-			work, changedAt = count, idleTime()
-		}
+	await := o.DB.FlushCommits
+	if route.KeyOf(l.request).Kind != "" {
+		await = func(ctx context.Context) error { return o.AwaitRest(ctx, l.Background) }
 	}
-	return o.DB.FlushCommits(ctx)
+	if err := await(ctx); err != nil {
+		return err
+	}
+	again, err := o.Activity(ctx, begin, false)
+	l.Again = &again
+	return err
 }
 
-func (l *lesson) isSilent() bool { return len(l.entry.Owes) == 0 && l.whyFailed == "" }
+func (l *lesson) isSilent() bool {
+	return len(l.entry.Owes)+len(l.entry.Once) == 0 && l.whyFailed == ""
+}
 
-func (l *lesson) owesAll(lines []string) bool {
-	return len(lines) > 0 && !slices.ContainsFunc(lines, func(line string) bool { return !slices.Contains(l.entry.Owes, line) })
+// linesOf returns what tells the kinds of a route apart.
+func linesOf(entry manifest.Route) []string {
+	if len(entry.Owes) > 0 {
+		return entry.Owes
+	}
+	return entry.Once
+}
+
+func (l *lesson) doesAllOf(entry manifest.Route) bool {
+	lines := linesOf(entry)
+	return len(lines) > 0 && !slices.ContainsFunc(lines, func(line string) bool { return !slices.Contains(linesOf(l.entry), line) })
 }
 
 func (l *lesson) isLike(other *lesson) bool {
 	textOf := func(x *lesson) string {
-		return fmt.Sprint(x.whyFailed != "", slices.Sorted(slices.Values(slices.Concat(x.entry.Decides, x.entry.Owes, x.newStates))))
+		return fmt.Sprint(x.whyFailed != "", slices.Sorted(slices.Values(slices.Concat(x.entry.Decides, linesOf(x.entry), x.newStates))))
 	}
 	return textOf(l) == textOf(other)
 }
@@ -177,10 +182,11 @@ func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
 		entry.Decides = nil
 	}
 	r, err := route.Learn(l.Lesson, entry.Decides)
-	if err == nil {
-		r.Owe(entry.Owes)
+	if err != nil {
+		return nil, err
 	}
-	return r, err
+	r.Owe(entry.Owes)
+	return r, r.LearnResend(l.Lesson, l.request, entry)
 }
 
 // tryToRepeat sets [trial.Route.Repeated], or says why not.

@@ -124,7 +124,7 @@ func namesOfKinds(base string, kinds []*lesson, listed map[string]manifest.Route
 	var free []string
 	for n := 1; n <= len(kinds)+len(listed); n++ {
 		name := strings.TrimSuffix(fmt.Sprint(base, kindSeparator, n), kindSeparator+"1")
-		at := slices.IndexFunc(kinds, func(l *lesson) bool { return l.owesAll(listed[name].Owes) && names[slices.Index(kinds, l)] == "" })
+		at := slices.IndexFunc(kinds, func(l *lesson) bool { return l.doesAllOf(listed[name]) && names[slices.Index(kinds, l)] == "" })
 		if at >= 0 {
 			names[at] = name
 		} else {
@@ -146,7 +146,7 @@ func (f *finder) add(name string, l *lesson) {
 	leaveOut := func(why string) {
 		f.found.Unjudged = append(f.found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: why})
 	}
-	if entry.Owes != nil && len(entry.Owes) == 0 {
+	if entry.IsTurnedOff() {
 		f.found.Notes = append(f.found.Notes, name+" is not tested, because its key owes is empty.")
 		return
 	}
@@ -158,6 +158,8 @@ func (f *finder) add(name string, l *lesson) {
 	switch {
 	case err != nil:
 		leaveOut(err.Error())
+	case r.Resend != nil:
+		f.addJudged(name, l, r)
 	case l.hasLostFootprint() && !l.IsRead && len(f.unexplainedTypes()) > 0: // by itself, the footprint may have been a worker's
 		leaveOut("when it was sent again to new processes, it got the same status and committed nothing")
 	case len(r.Outputs) == 0 && len(r.LeftOut) > 0:
@@ -169,13 +171,17 @@ func (f *finder) add(name string, l *lesson) {
 	case !r.CanFail() && !r.HasLostOutput:
 		f.found.Notes = append(f.found.Notes, name+" sends "+r.Outputs[0].Type+" and commits nothing, so no crash can make the two disagree.")
 	default:
-		r.Name, r.Request, r.PromisesCommit = name, l.request, l.promisesCommit
-		if r.Doubt != "" {
-			f.found.Doubts = append(f.found.Doubts, name+" "+r.Doubt)
-		}
-		l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session, Logins: l.logins}
-		f.found.Judged = append(f.found.Judged, l.judged)
+		f.addJudged(name, l, r)
 	}
+}
+
+func (f *finder) addJudged(name string, l *lesson, r *route.Route) {
+	r.Name, r.Request, r.PromisesCommit = name, l.request, l.promisesCommit
+	if r.Doubt != "" {
+		f.found.Doubts = append(f.found.Doubts, name+" "+r.Doubt)
+	}
+	l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session, Logins: l.logins}
+	f.found.Judged = append(f.found.Judged, l.judged)
 }
 
 // addMissing names what the manifest or the pass has, and no route.
@@ -184,8 +190,8 @@ func (f *finder) addMissing() {
 	for _, name := range slices.Sorted(maps.Keys(f.run.Target.Routes)) {
 		isFound := slices.ContainsFunc(found.Judged, func(r *trial.Route) bool { return r.Name == name }) ||
 			slices.ContainsFunc(found.Unjudged, func(u sweep.UnjudgedRoute) bool { return u.Name == name })
-		if !isFound && len(f.run.Target.Routes[name].Owes) > 0 {
-			found.Unjudged = append(found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: "no such request has worked" + f.failureByName[baseName(name)]})
+		if entry := f.run.Target.Routes[name]; !isFound && len(linesOf(entry)) > 0 && !entry.IsTurnedOff() {
+			found.Unjudged = append(found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: f.whyMissing(name)})
 		}
 	}
 	for _, eventType := range f.unexplainedTypes() {
@@ -193,7 +199,17 @@ func (f *finder) addMissing() {
 	}
 	if found.Notes = append(found.Notes, f.notes...); len(found.Judged)+len(found.Unjudged) == 0 && manifest.HasOnlyRoutes(f.run.Target.Manifest) {
 		found.Doubts = append(found.Doubts, "no request has led to a message, a call or a mail that can be judged")
+		for _, name := range slices.Sorted(maps.Keys(f.failureByName)) {
+			found.Doubts = append(found.Doubts, name+" has failed"+f.failureByName[name])
+		}
 	}
+}
+
+func (f *finder) whyMissing(name string) string {
+	if slices.Contains(f.found.Silent, name) {
+		return "it no longer has a key, or any effect of its key once"
+	}
+	return "no such request has worked" + f.failureByName[baseName(name)]
 }
 
 // unexplainedTypes returns the messages of the pass that no lesson has shown.

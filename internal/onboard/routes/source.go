@@ -134,5 +134,5 @@ func (s service) FinishWork(ctx context.Context) bool {
 		return false
 	}
 	p.countAtLastRest = len(p.played)
-	return awaitRest(ctx, p.live, route.Background{RestTime: route.MinRestTime}) == nil
+	return p.live.AwaitRest(ctx, route.Background{RestTime: route.MinRestTime}) == nil
 }

@@ -2,11 +2,14 @@ package watch
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -34,6 +37,23 @@ func (in *Init) TakeRoutes(requests manifest.Requests, routes map[string]manifes
 	}
 	in.Draft.Note(RoutesKey, "Each route owes what followed from it without a fault, once the change that decides has committed. "+
 		"Take out a line that may get lost by design. A route that is not listed is learned by each run.")
+}
+
+// NoteGuessedKey tells the reader of the manifest how to confirm a route's key, or to deny it.
+func (in *Init) NoteGuessedKey(name, rule string) {
+	in.Draft.Note(draft.Key(yamlfile.JoinKey(string(RoutesKey), name)), "Its key seems to be %s, so a repeated effect is only a warning. "+
+		"Write key: %[1]s to make that a failure, or key: %s if each request is a new one.", rule, manifest.NoKey)
+}
+
+// ListRequestsWithKey makes a list of the typed requests if one carries a key. Its sender retries it, which an order's does not.
+// A request that the user has written as an order stays one.
+func (in *Init) ListRequestsWithKey() {
+	own, _ := in.requestsToApp()
+	hasKey := slices.ContainsFunc(own, func(g GivenRequest) bool { return route.KeyOf(g.Request).Kind != "" })
+	if hasKey && !in.NeedsOrder() && !slices.ContainsFunc(own, GivenRequest.carriesToken) {
+		in.listTypedRequests("one of them carries a key")
+		in.hasTriedOrder = false
+	}
 }
 
 // HasList reports whether the requests are known, and are all to become routes. A [Recorder] sends them.
@@ -82,8 +102,12 @@ func (in *Init) giveUpOrder(f *Findings) {
 	if len(in.requests) == 1 || f.lacksEvents() { // this failure says more than that of the list would
 		in.withOrder = in.fork()
 	}
+	in.listTypedRequests("there is no order to repeat: " + f.Failure.What)
+}
+
+func (in *Init) listTypedRequests(why string) {
 	own, others := in.requestsToApp()
-	in.Tell(string(RoutesKey), "Each request is tried as it was typed, because there is no order to repeat: "+f.Failure.What)
+	in.Tell(string(RoutesKey), "Each request is tried as it was typed, because "+why)
 	for _, g := range others {
 		in.Tell(labelLeftOut, g.Name()+": "+in.describeOtherPort(g)+".")
 	}

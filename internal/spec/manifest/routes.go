@@ -31,7 +31,17 @@ type Route struct {
 	Decides []string `yaml:"decides,omitempty"`
 	// Owes has lines that [ParseOwed] reads. If it is empty and not nil, the route is not tested.
 	Owes []string `yaml:"owes,omitempty"`
+	// Key is the rule for the field that makes two requests the same, such as header:Idempotency-Key, or [NoKey].
+	Key string `yaml:"key,omitempty"`
+	// Once has the effects that all copies of the request together may have only once, as lines of a footprint.
+	Once []string `yaml:"once,omitempty"`
 }
+
+// IsTurnedOff reports whether the manifest keeps the route from being tested, with an empty list of what it owes.
+func (r Route) IsTurnedOff() bool { return r.Owes != nil && len(r.Owes) == 0 }
+
+// NoKey says that each copy of a request is a new one.
+const NoKey = "none"
 
 // OwedTo stands between the type of a message and the name of a further destination.
 const OwedTo = " to "
@@ -147,6 +157,20 @@ func checkRoutes(t Target, f *problemList) {
 			if err := checkOwed(t, line); err != nil {
 				f.add(fmt.Sprintf("%s.owes[%d]", key, i), "%v", err)
 			}
+		}
+		checkResend(key, t.Routes[name], f)
+	}
+}
+
+var requestKeyPattern = lazyregexp.New(`^(|` + NoKey + `|header:[^\s:]+|body:\$[.\[].+)$`)
+
+func checkResend(key string, r Route, f *problemList) {
+	if !requestKeyPattern.MatchString(r.Key) {
+		f.add(key+".key", "%q names no field of a request; write header:Idempotency-Key, body:$.id or %s", r.Key, NoKey)
+	}
+	for i, line := range r.Once {
+		if _, err := ParseEffect(line); err != nil {
+			f.add(fmt.Sprintf("%s.once[%d]", key, i), "%v", err)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 type Options struct {
 	// RoutesForRelays are the routes that also get the faults of their relay, and those that all handlers of a consumer share.
 	RoutesForRelays []string
+	RouteByName     map[string]RouteShape
 	// Quick replaces the cells of the whole sweep with those of the quick plan.
 	Quick bool
 	// Faults are the kinds of fault; nil means [DefaultFaults].

@@ -21,10 +21,10 @@ func RouteRun(s TargetShape, route string) Run {
 	return run
 }
 
-// RunsWith returns [Runs], after the named run if that is one of a route.
+// RunsWith returns [Runs], after all that a route may have if the named run is one of a route.
 func RunsWith(s TargetShape, name string) []Run {
 	if route, isRouteRun := RouteOfRun(name); isRouteRun {
-		return append([]Run{RouteRun(s, route)}, Runs(s)...)
+		return append(RunsOfRoute(s, RouteShape{Name: route, HasOutputs: true, Key: history.SureKey}), Runs(s)...)
 	}
 	return Runs(s)
 }
@@ -32,14 +32,20 @@ func RunsWith(s TargetShape, name string) []Run {
 // RunOfRoute returns the name of a [RouteRun].
 func RunOfRoute(route string) string { return routeRunPrefix + route }
 
-// RouteOfRun is the inverse of [RunOfRoute].
+// RouteOfRun returns the route of one of the [RunsOfRoute].
 func RouteOfRun(name string) (route string, isRouteRun bool) {
+	for _, ending := range resendEndings() {
+		name = strings.TrimSuffix(name, ending)
+	}
 	return strings.CutPrefix(name, routeRunPrefix)
 }
 
 // routePlan gives a route the faults at its own code: the request, the sending of each output, and the handlers. One route of each
 // relay also gets all that a stepwise run of one order would.
 func routePlan(rec Recording, o Options) RunPlan {
+	if IsResendRun(rec.Run.Name) {
+		return resendPlan(rec, o)
+	}
 	stepwise := rec
 	stepwise.Run.Name, o.HasSingleOrder, o.UsesChains, o.SharesStarts = RunStepwise, true, false, false
 	run, p := parseForOptions(stepwise, o), RunPlan{Recording: rec}
@@ -49,6 +55,9 @@ func routePlan(rec Recording, o Options) RunPlan {
 		cells, p.CellsLeft = append(cells, ofRelay.Cells...), ofRelay.CellsLeft
 	} else {
 		cells = slices.DeleteFunc(cells, func(c Cell) bool { return c.Rank == rankLikely }) // the relay's claim
+	}
+	if o.RouteByName[rec.Run.Scenario.Route].NeedsRetry {
+		cells = slices.DeleteFunc(cells, run.hitsRequest)
 	}
 	isPlanned := map[string]bool{}
 	for _, c := range WithoutChains(cells...) {
@@ -79,11 +88,15 @@ func ownCellsOfRoute(run *parsedRun, o Options) []Cell {
 	} else {
 		d.addAppCells(slices.Concat(ofRequest, publishes, ofHandlers))
 	}
+	d.markCellsThatMayNotRecur()
+	return d.cells
+}
+
+func (d *cellBuilder) markCellsThatMayNotRecur() {
 	for i, c := range d.cells {
-		at := run.exchanges[run.exchangeIndexOf(*c.Fault.At)]
+		at := d.run.exchanges[d.run.exchangeIndexOf(*c.Fault.At)]
 		d.cells[i].MayNotRecur = !makesLastingChange(at) && !at.Writes()
 	}
-	return d.cells
 }
 
 // addQuickCellsOfRoute adds a kill after each lasting change of the route's own code, and makes each of its outputs fail once.
@@ -98,7 +111,11 @@ func (d *cellBuilder) addQuickCellsOfRoute(ofRequest, later history.Exchanges) {
 			d.addQuickCut(e, e.Moments()[0])
 		}
 	}
-	// The last write is usually the outbox row, whose error the request must not swallow.
+	d.addRefusalOfLastWrite(ofRequest)
+}
+
+// addRefusalOfLastWrite usually hits the outbox row, whose error the request must not swallow.
+func (d *cellBuilder) addRefusalOfLastWrite(ofRequest history.Exchanges) {
 	if writes := lists.Keep(ofRequest, (*history.Exchange).Writes); len(writes) > 0 {
 		refusals := refusalChooser{d.run, d.options}.withEveryRefusal(writes[len(writes)-1])
 		d.addRefusals(refusals[:min(1, len(refusals))]...)

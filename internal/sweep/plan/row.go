@@ -113,7 +113,7 @@ func (c Condition) isTrueAt(l *anchorLocator, s anchorSite, earlier []anchorSite
 
 // CellsOfRun returns which exchanges of the named run get cells. The result is empty if none do.
 func CellsOfRun(name string) RunCells {
-	if name == RunRaces || name == RunOperationRaces {
+	if name == RunRaces || name == RunOperationRaces || isRaceOfRoute(name) {
 		return ""
 	}
 	for _, row := range Catalogue() {

@@ -117,9 +117,13 @@ func CallsIn(h []history.Event) (calls []route.Call) {
 	return calls
 }
 
+func (c *CommitLog) callsOfRoute() []route.Call {
+	return c.Route.Route.AsOneCall(CallsIn(c.Recorder.History()))
+}
+
 func (c *CommitLog) attribute(ctx context.Context, decoded []database.Commit) (*route.Attribution, error) {
 	commits, err := c.toRawCommits(ctx, decoded, true)
-	return c.Route.Route.Attribute(CallsIn(c.Recorder.History()), commits), err
+	return c.Route.Route.Attribute(c.callsOfRoute(), commits), err
 }
 
 // attributeRowsOfRoute is [CommitLog.attributeRows] for rows that have no token.
@@ -171,7 +175,7 @@ func (r routeSource) committed(ctx context.Context) (rows Rows, _ error) {
 		r.nameGhosts(l.attribution)
 	}
 	l.pending.Store(l.attribution.Pending)
-	rows, l.notDue = l.attribution.Ledger(CallsIn(r.Recorder.History()), l.hasOutput), map[string][]string{}
+	rows, l.notDue = l.attribution.Ledger(r.Commits.callsOfRoute(), l.hasOutput), map[string][]string{}
 	for _, row := range rows {
 		l.notDue[row.Order] = history.SplitTypes(row.NotDue)
 	}

@@ -15,6 +15,9 @@ import (
 
 // callOperation calls one operation on an order that an earlier step has placed.
 func (w *Workload) callOperation(ctx context.Context, pace scenario.Pace, action scenario.Action) error {
+	if w.Commits.Route != nil {
+		return w.sendAgainIfDue(ctx, action.Order)
+	}
 	isRetryOfCreation := action.Operation == history.OpPlace
 	// With another pace, the order may still have to pass a stage in the background before the app takes the operation.
 	requests, err := w.beginOperations(ctx, action.Order, []string{action.Operation}, !pace.WaitsBetweenSteps() || w.mayBeTooLate(action.Operation), isRetryOfCreation)
@@ -64,6 +67,9 @@ func (w *Workload) requestsOf(order string, calls []ledger.OperationCall) (reque
 // awaitSettled waits until no earlier call on the order can commit any more. It gives up after one delivery deadline,
 // because a fault may keep a transaction open for longer than the workload can wait.
 func (w *Workload) awaitSettled(ctx context.Context, order string) (state ledger.OrderState, isSettled bool, err error) {
+	if w.Commits.Route != nil {
+		return state, true, nil
+	}
 	begin := w.Recorder.Elapsed()
 	err = w.Recorder.PollUntil(ctx, func() (bool, error) {
 		if state = w.Ledgers.Operations.StateOf(order); len(state.OpenCalls) == 0 {
@@ -121,7 +127,7 @@ func (w *Workload) race(ctx context.Context, step scenario.Step) error {
 	first, second, firstApp, secondApp := requests[0], requests[1], faults.App.Instance(0), faults.App.Instance(1)
 	first.operation.Rival, second.operation.Rival = second.tokenOrOrder(), first.tokenOrOrder()
 	w.client.registerBothCustomers(ctx, firstApp, first.order, secondApp, second.order)
-	hold := &raceHold{requestHold: w.Board.HoldRequestWhere(firstApp.To(faults.Postgres), selectRacePoint(first.operation, step.Hold))}
+	hold := &raceHold{requestHold: w.Board.HoldRequestWhere(firstApp.To(faults.Postgres), selectRacePoint(w.tablesToHold(first.operation, step.Hold), step.Hold))}
 	defer hold.Release()
 	firstAnswered := w.startCall(ctx, firstApp, first)
 	if err := awaitEitherClosed(ctx, hold.Held(), firstAnswered); err != nil {
@@ -188,12 +194,12 @@ func (h *raceHold) Release() {
 	h.requestHold.Release()
 }
 
-// selectRacePoint returns a function that recognises the request at which the operation is held. A table of the operation's
-// query tells its write from the app's other traffic.
-func selectRacePoint(o *history.Operation, at scenario.RacePoint) func(conn int, request label.Label) bool {
+// selectRacePoint returns a function that recognises the request at which the operation is held. The tables tell its write
+// from the app's other traffic.
+func selectRacePoint(isOwnTable func(word string) bool, at scenario.RacePoint) func(conn int, request label.Label) bool {
 	hasWrittenByConn := map[int]bool{}
 	return func(conn int, request label.Label) bool {
-		writes := slices.ContainsFunc(request.WritingStatements(), func(statement label.Label) bool { return slices.ContainsFunc(statement.Words(), o.ReadsTable) })
+		writes := slices.ContainsFunc(request.WritingStatements(), func(statement label.Label) bool { return slices.ContainsFunc(statement.Words(), isOwnTable) })
 		hasWrittenByConn[conn] = hasWrittenByConn[conn] || writes
 		if at == scenario.BeforeCommit {
 			return hasWrittenByConn[conn] && request.MayCommitBlock()

@@ -41,7 +41,7 @@ func ReasonsNotToPass(f *facts.Facts) []string {
 func unrepeatedRouteReasons(f *facts.Facts) (list reasons) {
 	for _, call := range f.History.Calls {
 		switch order := call.Call.Order; {
-		case f.History.IsProbeOrder(order):
+		case f.History.IsProbeOrder(order), call.Call.ChangesOrder():
 		case !f.Orders.IsCommitted(order):
 			list.add("the request " + order + " did not commit the change that decides" + firstAppErrorClause(f))
 		case f.Trial.OrderTable != "" && len(call.Call.Operation.NotDue) > 0:

@@ -247,7 +247,7 @@ func validateReadings(h []history.Event) (list reasons) {
 			}
 		case history.LedgerWitness: // no verdict may rest on a key that the trial has contradicted
 			list.add(l.Disagreements...)
-		case history.LedgerGivenUp, history.LedgerDeadLetters, history.LedgerOverlooked, history.LedgerControl:
+		case history.LedgerGivenUp, history.LedgerDeadLetters, history.LedgerOverlooked, history.LedgerControl, history.LedgerResent:
 		case history.LedgerCommitted, history.LedgerBroker, history.LedgerBackends, history.LedgerCommits, history.LedgerUndone, history.LedgerTransactions, history.LedgerRestart:
 		default:
 			report("is unknown to this checker")

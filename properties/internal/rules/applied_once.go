@@ -27,7 +27,8 @@ func appliedOnce() Rule {
 			"a duplicate of the other. An event that never reached the log belongs to no-lost-event. If the events end at their destination, " +
 			"such as an HTTP endpoint, and the manifest has no consumer, only the ids are judged. If the manifest has state queries, " +
 			"they must return the same rows in the end, after the same wait and the same probes. Without a broker, no handler may leave two effects for one order. " +
-			"A consumer's call or mail is due at least once. No effect is due for an event that the consumer has parked, after a fault, in a queue of limits.dead-letters.",
+			"A consumer's call or mail is due at least once. No effect is due for an event that the consumer has parked, after a fault, in a queue of limits.dead-letters. " +
+			"A route's request is a delivery too. If it carries a key, all its copies together have each effect once, and its retry finishes the work.",
 		Judge: judgeAppliedOnce,
 	}
 }
@@ -35,6 +36,9 @@ func appliedOnce() Rule {
 const idsTellNoEventsApart = "events of different orders have the same id: the manifest's id rule does not tell events apart"
 
 func judgeAppliedOnce(f *facts.Facts) (r Finding) {
+	if f.Whole.Resent() != nil {
+		return judgeResentOnce(f)
+	}
 	if f.Trial.HasHandlers() {
 		r = judgeRepeatedEffects(f)
 		r.judgeState(f)

@@ -15,7 +15,8 @@ func oneEventPerChange() Rule {
 		Description: "A request that changes no business row makes no event with a new id. The rule looks at a request that is sent twice, " +
 			"as a client does when an answer is lost, and at two copies that race. It is a violation if one copy writes or publishes an event and " +
 			"commits nothing outside the outbox, and the order ends up with more event ids than one change has. An update that changes only " +
-			"timestamps is no change. The violation is a warning, unless the manifest claims the property.",
+			"timestamps is no change. The copies of a route's request also break this rule, and not applied-once, if their effects are repeated or " +
+			"missing and that finding rests on a guess, such as which field is the request's key. The violation is a warning, unless the manifest claims the property.",
 		MayNotApply: true,
 		Warns:       true,
 
@@ -24,6 +25,9 @@ func oneEventPerChange() Rule {
 }
 
 func judgeEventsPerChange(f *facts.Facts) (r Finding) {
+	if f.History.Resent() != nil {
+		return judgeResent(f, false)
+	}
 	r.NotApplicable = true
 	for _, call := range f.History.Calls {
 		token := call.Call.Order

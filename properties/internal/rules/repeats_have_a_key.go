@@ -12,7 +12,8 @@ func repeatsHaveAKey() Rule {
 	return Rule{
 		Name: RepeatsHaveAKey,
 		Description: "If a consumer repeats a call or a mail for one event, the receiver can recognize the repeat: both have the same idempotency key, " +
-			"or else the same id of the event or the message. A PUT or a DELETE needs no key. A repeat may be harmless, so the violation is a " +
+			"or else the same id of the event or the message. The same holds for the calls of a route's request, when its " +
+			"sender or a job tries again. A PUT or a DELETE needs no key. A repeat may be harmless, so the violation is a " +
 			"warning, unless the manifest claims the property.",
 		MayNotApply: true,
 		Warns:       true,
@@ -22,6 +23,9 @@ func repeatsHaveAKey() Rule {
 }
 
 func judgeKeysOfRepeats(f *facts.Facts) (r Finding) {
+	if f.History.Resent() != nil {
+		return judgeCallsOfResent(f)
+	}
 	if len(f.Trial.Called) == 0 {
 		return Finding{NotApplicable: true}
 	}

@@ -1,0 +1,246 @@
+package route
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// This file learns what a request may do only once, however often it is sent.
+
+// Resend is the footprint of the request itself. It has the rows of all programs, because a worker may be the one that
+// recognizes a duplicate.
+type Resend struct {
+	Key Key
+	// Background tells a trial when the service is at rest.
+	Background Background
+	// once are the judged effects. awaited are the others, which only show that the work is not over.
+	once, awaited []manifest.Effect
+	totals        footprint.Totals
+	// isDoubtful has the tables that may get a row for each copy by design.
+	isDoubtful map[string]bool
+}
+
+var (
+	// recordNamePattern matches the tables in which a service notes the requests that it gets, and the work that it has yet to do.
+	recordNamePattern = lazyregexp.New(`(?i)idempoten|dedup|inbox|(^|_)(processed|received|incoming|seen)(_|$)|(web)?hook|attempt|session|cache|(^|_)(locks?|tokens?)$`)
+	// lookupPathPattern matches a call that changes nothing, although it is a POST.
+	lookupPathPattern = lazyregexp.New(`(?i)token|login|/o?auth2?\b|search|query|lookup|verif|validat|/check\b|quote|/rates?\b|estimate|calculat|preview|score|graphql`)
+)
+
+// LearnResend sets [Route.Resend] if a second copy of the request could do harm that a trial can see. Call it after [Route.Owe].
+func (r *Route) LearnResend(l Lesson, request manifest.Request, entry manifest.Route) error {
+	key, err := statedKeyOf(request, entry.Key)
+	if err != nil {
+		return err
+	}
+	s := &Resend{Key: key, Background: l.Background, isDoubtful: map[string]bool{}}
+	r.Resend = s
+	s.totals = r.totalsOf(l.Commits)
+	r.sortEffects(l)
+	if key.Kind == "" && entry.Key == "" && r.ignoresSecondCopy(l) {
+		s.Key.Kind = history.ObservedKey
+	}
+	if s.Key.Kind == "" {
+		s.once = nil
+	}
+	s.once = append(s.once, r.callsOf(l)...)
+	if entry.Once != nil {
+		r.keepListedEffects(entry.Once)
+	}
+	if len(s.once) == 0 {
+		r.Resend = nil
+	} else if s.Key.Kind.IsSent() {
+		r.findRecordsOfCopies(l)
+	}
+	return nil
+}
+
+func (r *Route) keepListedEffects(listed []string) {
+	r.Resend.once = lists.Keep(r.Resend.once, func(e manifest.Effect) bool {
+		isListed := slices.Contains(listed, lineOf(e))
+		if !isListed {
+			r.LeftOut = lists.AppendNew(r.LeftOut, lineOf(e)+", which its key once does not list")
+		}
+		return isListed
+	})
+}
+
+// lineOf leaves out the value and the count, which depend on the request's data.
+func lineOf(e manifest.Effect) string {
+	e.Value, e.Times = "", 1
+	return e.String()
+}
+
+// recordOf describes the copies of the request as the deliveries of one event.
+func (r *Route) recordOf(commits []Commit, calls []footprint.Call) footprint.Record {
+	request := footprint.Event{ID: cmp.Or(r.Resend.Key.Value, "request-without-key"), OrderNames: []string{""}}
+	record := footprint.Record{Deliveries: []footprint.Delivery{{Event: request}}, Calls: calls, MachineNames: r.Resend.Background.MachineNames}
+	record.Commits = []footprint.Commit{{Changes: r.OldRows}}
+	for _, c := range commits {
+		own := lists.Keep(c.Changes, func(row outboxrow.Change) bool { return !r.Resend.Background.Changes[changeOf(row)] })
+		record.Commits = append(record.Commits, footprint.Commit{At: c.At, IsOwn: true, Changes: own})
+	}
+	return record
+}
+
+func (r *Route) totalsOf(commits []Commit) footprint.Totals {
+	return footprint.TotalsOf(r.recordOf(commits, nil).Commits, r.isOutboxOnly)
+}
+
+// isOutboxOnly is false for a table whose rows exist for their own sake, although a relay takes them too.
+func (r *Route) isOutboxOnly(table string) bool {
+	return slices.Contains(r.Outbox, table) && (table != r.First.Table || outboxNamePattern.MatchName(table) || queueNamePattern.MatchName(table))
+}
+
+// sortEffects divides the lesson's rows into the judged and the awaited ones.
+func (r *Route) sortEffects(l Lesson) {
+	s := r.Resend
+	for _, e := range footprint.Learn(r.recordOf(l.Commits, nil))[""] {
+		isRecord := recordNamePattern.MatchName(e.Table) || auditNamePattern.MatchName(e.Table) || outboxNamePattern.MatchName(e.Table)
+		switch isOutbox := r.isOutboxOnly(e.Table); {
+		case e.Verb != manifest.Set && e.Verb != manifest.Delete && s.totals.ByEffect[manifest.Effect{Verb: e.Verb, Table: e.Table, Column: e.Column, Times: 1}] == 0:
+			// The request has taken it back itself.
+		case isOutbox && e.Verb == manifest.Insert && len(r.Effects) == 0: // a receiver that we do not see may recognize the second event
+			s.once, s.isDoubtful[e.Table] = append(s.once, e), true
+		case isOutbox, isRecord:
+			s.awaited = append(s.awaited, e)
+		default:
+			s.once = append(s.once, e)
+		}
+	}
+}
+
+// ignoresSecondCopy is true only for a route with an output or an amount, for which a race is worth its trials.
+func (r *Route) ignoresSecondCopy(l Lesson) bool {
+	isJudged := func(row outboxrow.Change) bool {
+		return slices.ContainsFunc(r.Resend.once, func(e manifest.Effect) bool { return e.Table == row.Table })
+	}
+	hasAmount := slices.ContainsFunc(r.Resend.once, func(e manifest.Effect) bool { return e.Verb == manifest.Adjust })
+	mayRepeat := slices.ContainsFunc(r.Resend.once, func(e manifest.Effect) bool { return !e.Verb.IsIdempotent() })
+	if isWorthARace := mayRepeat && (len(r.Outputs) > 0 || hasAmount); l.Again == nil || !isWorthARace {
+		return false
+	}
+	hasWritten := slices.ContainsFunc(l.Again.Commits, func(c Commit) bool { return slices.ContainsFunc(c.Changes, isJudged) })
+	return !hasWritten && slices.ContainsFunc(l.rowsOf(l.Calls[0]), isJudged)
+}
+
+// findRecordsOfCopies finds the logs that their names do not give away. Such a row holds the request itself, or is added again
+// although the service has recognized the second copy.
+func (r *Route) findRecordsOfCopies(l Lesson) {
+	s := r.Resend
+	if l.Again == nil {
+		return
+	}
+	both := r.totalsOf(slices.Concat(l.Commits, l.Again.Commits))
+	counted := lists.Keep(s.once, func(e manifest.Effect) bool { return !e.Verb.IsIdempotent() })
+	repeated := lists.Keep(counted, func(e manifest.Effect) bool { return both.Repeats(e, s.totals) })
+	hasRepeatedAmount := slices.ContainsFunc(repeated, func(e manifest.Effect) bool { return e.Verb == manifest.Adjust })
+	for _, e := range repeated {
+		mayBeLog := len(repeated) < len(counted) || len(s.once) > 1 && s.holdsRequest(e.Table, l)
+		s.isDoubtful[e.Table] = s.isDoubtful[e.Table] || mayBeLog && !hasRepeatedAmount
+	}
+}
+
+func (s *Resend) holdsRequest(table string, l Lesson) bool {
+	return slices.ContainsFunc(l.rowsOf(l.Calls[0]), func(row outboxrow.Change) bool {
+		return row.Table == table && payloadOf(row).has(s.Key.Value)
+	})
+}
+
+// CallOf returns a message as a call. The first destination has no name, so its kind stands for it.
+func CallOf(m Message) footprint.Call {
+	return footprint.Call{At: m.At, Destination: cmp.Or(m.Destination.Name, string(m.Destination.Kind)), Message: m.Message}
+}
+
+// callsOf returns what the request sends itself. Without a key, only an HTTP call counts: a second message or mail belongs to a
+// second order, but a provider may have paid for an attempt that then failed.
+func (r *Route) callsOf(l Lesson) (effects []manifest.Effect) {
+	counts, isKeyed := map[manifest.Effect]int{}, r.Resend.Key.Kind.IsSent()
+	for _, m := range l.Sent {
+		events := eventsIn(m)
+		if len(events) == 0 || !l.Background.followsRequests(events[0].eventType) && !m.isCallOfConsumer() {
+			continue
+		}
+		o := r.outputOf(events[0].eventType)
+		isOwn := events[0].isSentBy(l.Calls[0]) && (o == nil || o.IsDirect)
+		isLookup := m.Destination.takesCalls() && lookupPathPattern.MatchString(m.Topic)
+		// A job for a consumer that we see counts by that consumer's effects.
+		hasEnded := m.Destination.isFinal() || len(r.Effects) == 0
+		if isOfKeyed := isKeyed && hasEnded && (isOwn || m.isCallOfConsumer()); !isLookup && (isOfKeyed || isOwn && m.Destination.takesCalls()) {
+			counts[new(CallOf(m)).Effect()]++
+		}
+	}
+	for _, e := range slices.SortedFunc(maps.Keys(counts), func(a, b manifest.Effect) int { return strings.Compare(a.String(), b.String()) }) {
+		e.Times = counts[e]
+		effects = append(effects, e)
+	}
+	return effects
+}
+
+// Lines returns the value of the manifest's key once. It is nil for a nil Resend.
+func (s *Resend) Lines() (lines []string) {
+	if s == nil {
+		return nil
+	}
+	for _, e := range s.once {
+		lines = lists.AppendNew(lines, lineOf(e))
+	}
+	return lines
+}
+
+// HasCalls reports whether a call is among the judged effects.
+func (s *Resend) HasCalls() bool { return slices.ContainsFunc(s.once, isCall) }
+
+func isCall(e manifest.Effect) bool { return e.Verb == manifest.CallOut }
+
+// KeyKind returns "" for a route that has no key, or nothing that could happen twice.
+func (r *Route) KeyKind() history.KeyKind {
+	if r.Resend == nil {
+		return ""
+	}
+	return r.Resend.Key.Kind
+}
+
+// NeedsRetry reports whether a fault in the request may leave work that only the sender's retry finishes. A message before its
+// commit is a ghost all the same, which a retry would hide.
+func (r *Route) NeedsRetry() bool { return r.KeyKind().IsSent() && !r.mayLeaveGhost }
+
+// IsJudgedTable reports whether a word of a statement names a table with a judged effect.
+func (s *Resend) IsJudgedTable(word string) bool {
+	return slices.ContainsFunc(s.once, func(e manifest.Effect) bool { return !isCall(e) && strings.EqualFold(e.Table, word) })
+}
+
+// Writes reports whether a word of a statement names a table that the route changes.
+func (r *Route) Writes(word string) bool {
+	return slices.ContainsFunc(r.Changes, func(c Change) bool { return strings.EqualFold(c.Table, word) })
+}
+
+// ForResend returns the route for a trial with several copies of its request. A second copy may have events of its own, so the
+// consumers' rows count as the request's, and any success serves the sender.
+func (r *Route) ForResend() *Route {
+	resent := *r
+	resent.IsResent, resent.Effects, resent.Outputs = true, map[faults.Role]manifest.Footprint{}, slices.Clone(r.Outputs)
+	for i, o := range resent.Outputs {
+		if len(o.Due) == 1 {
+			resent.Outputs[i].IDFields, resent.Outputs[i].HasEventID = nil, false
+		}
+	}
+	const firstRedirect = 300
+	if !slices.ContainsFunc(r.Request.Accepted, func(status int) bool { return status >= firstRedirect }) {
+		resent.Request.Accepted = nil
+	}
+	if !strings.Contains(r.Request.Success, "==") { // the answer to a duplicate may lack the id
+		resent.Request.Success = ""
+	}
+	return &resent
+}

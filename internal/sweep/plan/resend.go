@@ -1,0 +1,114 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+)
+
+// This file plans the runs that send a route's request again.
+
+// The names of these runs are that of the route's own run, with one of these endings.
+const (
+	sentAgain        = ", sent again"
+	twiceAtOnce      = ", twice at once"
+	twiceAtItsCommit = ", twice at its commit"
+)
+
+func resendEndings() []string { return []string{sentAgain, twiceAtOnce, twiceAtItsCommit} }
+
+// RouteShape says which runs a route has.
+type RouteShape struct {
+	Name       string
+	HasOutputs bool
+	Key        history.KeyKind
+	// HasCalls means that the request has calls that must not be repeated without a key.
+	HasCalls bool
+	// NeedsRetry means that no fault may hit the request, unless the sender then tries again.
+	NeedsRetry bool
+}
+
+// RunsOfRoute returns the fault-free runs of a route. A request without a key may create a second order, so only its calls
+// are worth a retry.
+func RunsOfRoute(s TargetShape, r RouteShape) (runs []Run) {
+	if r.HasOutputs {
+		runs = append(runs, RouteRun(s, r.Name))
+	}
+	if r.Key.IsSent() || r.HasCalls {
+		runs = append(runs, resendRun(s, r.Name, sentAgain))
+	}
+	if r.Key != "" && s.CanRunTwoApps {
+		runs = append(runs, resendRun(s, r.Name, twiceAtOnce), resendRun(s, r.Name, twiceAtItsCommit))
+	}
+	return runs
+}
+
+func resendRun(s TargetShape, route, ending string) Run {
+	run := RouteRun(s, route)
+	first := run.Scenario.Workload[0]
+	run.Name, run.Scenario.Workload = run.Name+ending, []scenario.Step{first, stepDoing(history.OpPlace, first.Subject())}
+	if hold, isRace := map[string]scenario.RacePoint{twiceAtOnce: scenario.BeforeWrite, twiceAtItsCommit: scenario.BeforeCommit}[ending]; isRace {
+		run.Scenario.Workload = []scenario.Step{{Race: run.Scenario.Workload, Hold: hold}}
+	}
+	return run
+}
+
+// IsResendRun reports whether the named run sends a route's request again.
+func IsResendRun(name string) bool {
+	return slices.ContainsFunc(resendEndings(), func(ending string) bool { return strings.HasSuffix(name, ending) })
+}
+
+func isRaceOfRoute(name string) bool { return IsResendRun(name) && !strings.HasSuffix(name, sentAgain) }
+
+// resendPlan gives the first copy of the request each fault that costs its sender the answer.
+func resendPlan(rec Recording, o Options) RunPlan {
+	if isRaceOfRoute(rec.Run.Name) {
+		return RunPlan{Recording: rec}
+	}
+	o.HasSingleOrder, o.UsesChains, o.SharesStarts = true, false, false
+	run, shape := parseForOptions(rec, o), o.RouteByName[rec.Run.Scenario.Route]
+	d, exchanges := newCellBuilder(run, o), run.exchangesOfFirstCopy(!shape.HasOutputs)
+	if !shape.Key.IsSent() { // until its first call, the request has done nothing that a second order would not do too
+		exchanges = exchanges[max(0, slices.IndexFunc(exchanges, (*history.Exchange).IsPublish)):]
+	}
+	if exchanges = firstAndLastOfEachSeries(exchanges); o.Quick {
+		for _, e := range exchanges {
+			d.addCellsAt(e)
+		}
+		d.addRefusalOfLastWrite(exchanges)
+	} else {
+		d.addAppCells(exchanges)
+	}
+	d.markCellsThatMayNotRecur()
+	return RunPlan{Recording: rec, Cells: WithoutChains(d.cells...)}
+}
+
+// exchangesOfFirstCopy returns the app's work until its first answer. With withLaterWork, it adds the writes of all programs that
+// follow, because a route without an output has no other run.
+func (r *parsedRun) exchangesOfFirstCopy(withLaterWork bool) history.Exchanges {
+	calls := r.traffic.View.Calls
+	return lists.Keep(r.exchanges, func(e *history.Exchange) bool {
+		isBeforeSecond := len(calls) == 1 || e.First.Seq < calls[1].Seq
+		isLaterWork := withLaterWork && e.First.Seq > calls[0].Seq && isBeforeSecond
+		return e.IsWork() && !isSessionSetup(e) && (r.isOfFirstRequest(e) || isLaterWork && e.CommitsWork)
+	})
+}
+
+func (r *parsedRun) isOfFirstRequest(e *history.Exchange) bool {
+	v := r.traffic.View
+	call, answer := v.Calls[0], v.Answer(v.Calls[0].Call.Order)
+	return answer != nil && e.IsOf(faults.App) && call.Seq < e.First.Seq && e.First.Seq < answer.Seq
+}
+
+// hitsRequest reports whether a cell's fault fires while the app works on the first request.
+func (r *parsedRun) hitsRequest(c Cell) bool {
+	if c.Fault.At == nil {
+		return false
+	}
+	i := r.exchangeIndexOf(*c.Fault.At)
+	return i >= 0 && r.isOfFirstRequest(r.exchanges[i])
+}
