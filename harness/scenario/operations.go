@@ -24,7 +24,9 @@ type RacePoint string
 const (
 	// BeforeWrite is before the request's first write to a table of its committed query. It is the default.
 	BeforeWrite RacePoint = "write"
-	// BeforeCommit is before the commit of that write.
+	// BeforeRead is before the request first uses such a table in any way. For a route, it is a table with an amount.
+	BeforeRead RacePoint = "read"
+	// BeforeCommit is before the commit of the first write.
 	BeforeCommit RacePoint = "commit"
 )
 
@@ -85,8 +87,8 @@ func (a *Action) isNamedBy(token string) bool {
 }
 
 func (s Step) validateRace() (placed []Order, err error) {
-	if s.Hold != "" && (s.Race == nil || s.Hold != BeforeWrite && s.Hold != BeforeCommit) {
-		return nil, fmt.Errorf("hold: %q belongs to race, and is %s or %s", s.Hold, BeforeWrite, BeforeCommit)
+	if s.Hold != "" && (s.Race == nil || !slices.Contains([]RacePoint{BeforeRead, BeforeWrite, BeforeCommit}, s.Hold)) {
+		return nil, fmt.Errorf("hold: %q belongs to race, and is %s, %s or %s", s.Hold, BeforeRead, BeforeWrite, BeforeCommit)
 	}
 	if s.Race == nil {
 		return nil, nil

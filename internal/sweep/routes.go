@@ -145,7 +145,8 @@ func (r *Run) runsOf(route *trial.Route) []plan.Run {
 
 func shapeOf(r *trial.Route) plan.RouteShape {
 	return plan.RouteShape{
-		Name: r.Name, HasOutputs: len(r.Outputs) > 0 && (r.CanFail() || r.HasLostOutput), Key: r.KeyKind(), HasCalls: r.Resend != nil && r.Resend.HasCalls(), NeedsRetry: r.NeedsRetry(),
+		Name: r.Name, HasOutputs: len(r.Outputs) > 0 && (r.CanFail() || r.HasLostOutput), Key: r.KeyKind(),
+		HasCalls: r.Resend.HasCalls(), HasAmount: r.Resend.HasAmount(), NeedsRetry: r.NeedsRetry(),
 	}
 }
 
@@ -273,7 +274,7 @@ func (r *Run) addRoutes(out *report.Result) {
 // lineOf returns what the route's fault-free runs have shown.
 func (r *Run) lineOf(route *trial.Route) report.Route {
 	entry := route.Entry()
-	line := report.Route{Name: route.Name, Decides: entry.Decides, Owes: entry.Owes, Once: entry.Once, LeftOut: route.LeftOut}
+	line := report.Route{Name: route.Name, Decides: entry.Decides, Owes: entry.Owes, Once: entry.Once, Key: route.KeyKind(), LeftOut: route.LeftOut}
 	for _, run := range r.runsOf(route) {
 		line.WhyUnjudged = cmp.Or(line.WhyUnjudged, r.whyLeftOut(run.Name))
 		if _, isRecorded := r.Recorder.recordingOfRun(run.Name); isRecorded && run.Scenario.Races() {

@@ -44,9 +44,10 @@ func UnjudgedProcessLines(r Result) (lines []string) {
 	return lines
 }
 
-// isKeptByStandIn reports whether a property has passed with none of the user's consumers.
+// isKeptByStandIn reports whether a property has passed with none of the user's consumers, and no request with a sure key.
 func (r Result) isKeptByStandIn(p Property) bool {
-	return r.lacksOwnConsumer() && p.Name == properties.AppliedOnce && p.Verdict == properties.Pass
+	hasKey := slices.ContainsFunc(r.Routes, func(x Route) bool { return x.Key == history.SureKey })
+	return r.lacksOwnConsumer() && !hasKey && p.Name == properties.AppliedOnce && p.Verdict == properties.Pass
 }
 
 // showVerdictOf is [Property.showVerdict] for one of the result's properties.

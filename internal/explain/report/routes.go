@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 // Route is one kind of request of the manifest's key requests, and what the run did with it.
@@ -15,6 +16,8 @@ type Route struct {
 	Decides []string `json:"decides,omitempty"`
 	Owes    []string `json:"owes,omitempty"`
 	Once    []string `json:"once,omitempty"`
+	// Key says what has shown that the request has a key. It is empty if nothing has.
+	Key history.KeyKind `json:"key,omitempty"`
 	// Races counts the trials that have sent two copies of the request at once.
 	Races int `json:"races,omitempty"`
 	// Cells counts the exercised cells. Those of a relay count for one of its routes.
@@ -44,7 +47,7 @@ func mergeRoutes(parts []Result) (merged []Route) {
 func (r Route) plus(other Route) Route {
 	r.Cells, r.WhyUnjudged = r.Cells+other.Cells, cmp.Or(r.WhyUnjudged, other.WhyUnjudged)
 	if r.Races = max(r.Races, other.Races); len(r.Owes)+len(r.Once) == 0 {
-		r.Decides, r.Owes, r.Once, r.Relay = other.Decides, other.Owes, other.Once, other.Relay
+		r.Decides, r.Owes, r.Once, r.Key, r.Relay = other.Decides, other.Owes, other.Once, other.Key, other.Relay
 	}
 	r.LeftOut = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.LeftOut, other.LeftOut))))
 	return r

@@ -62,11 +62,12 @@ func (r Result) untestedLines() []string {
 		}
 		return Wrap("", "Not tested: "+strings.Join(parts, "; ")+".")
 	}
-	if r.lacksOwnConsumer() {
+	sendsNothing := len(r.Routes) > 0 && len(r.Operations) == 0 && !slices.ContainsFunc(r.Routes, func(x Route) bool { return len(x.Owes) > 0 })
+	if r.lacksOwnConsumer() && !sendsNothing {
 		parts = slices.Insert(parts, 0, "applied-once in your consumers, which init --consumer COMMAND adds")
 	}
-	if len(r.Routes) > 0 {
-		parts = append(parts, "a client that sends the request of a route again")
+	if len(r.SilentRoutes) > 0 || slices.ContainsFunc(r.Routes, func(x Route) bool { return !x.Key.IsSent() }) {
+		parts = append(parts, "the retry of a request without a key, which may create a second order")
 	}
 	if r.Events > 1 {
 		parts = append(parts, "the loss of one of an order's events, because their number varies (event.when checks one kind)")

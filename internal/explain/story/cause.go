@@ -84,7 +84,7 @@ type causeRule struct {
 
 // causeRules returns all rules, in the order in which they are tried.
 func causeRules(c causeChecks) []causeRule {
-	return slices.Concat(c.app.rulesOfRoutes(), c.operation.rulesFirst(), failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), repeatChecks{c.rows}.causeRules(), receiverChecks{c.app.trace}.causeRules(c.database.Noun),
+	return slices.Concat(resentChecks{c.app.trace}.causeRules(), c.app.rulesOfRoutes(), c.operation.rulesFirst(), failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), repeatChecks{c.rows}.causeRules(), receiverChecks{c.app.trace}.causeRules(c.database.Noun),
 		callChecks{settlementChecks{c.consumer}}.causeRules(), transactionChecks{c.app, c.publisher, c.consumer}.causeRules(), generalRules(c), c.setup.rulesLast(), sagaChecks{c.app.trace}.causeRules(),
 		settlementChecks{c.consumer}.causeRules(), unpublishedChecks{c.publisher}.causeRules(c.database.Noun), duplicateChecks{c.rows}.causeRules(), c.app.directSendRules(), rulesForOtherDestinations())
 }
@@ -275,6 +275,9 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 		return nil
 	}
 	cause := &rules[i].Cause
+	if t.isAboutCopies() && t.property == properties.OneEventPerChange {
+		cause.Mend += " " + resentChecks{t}.whyOnlyWarning()
+	}
 	switch cause.Name {
 	case noTimeout:
 		cause.Mend = strings.TrimSpace(cause.Mend + " " + t.silentClientAdvice())

@@ -54,6 +54,9 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 	actions := d.actions()
 	n := narrator{t, c, v.Summary}
 	sentences := []string{n.orderSentence(), c.operation.raceSentence(), n.faultSentence(actions, d.processActions()), c.poison.sentence(), c.errors.sentence(), n.outcomeSentence(), n.missingEventSentence(), t.elsewhereSentence(), n.otherLossesSentence(), c.consumer.copiesSentence(), c.rows.sentence(), c.probes.sentence(t.owingRole), alarmSentence(t)}
+	if t.isAboutCopies() {
+		sentences = resentChecks{t}.sentences(n, n.faultSentence(actions, d.processActions()))
+	}
 	ledgers := t.ledgers
 	if len(c.probes.list) > 0 || t.handler != "" {
 		ledgers = readLedgers(t.whole) // the accounts show the real end, at which a stalled event has arrived

@@ -125,9 +125,8 @@ func (r *Route) ignoresSecondCopy(l Lesson) bool {
 	isJudged := func(row outboxrow.Change) bool {
 		return slices.ContainsFunc(r.Resend.once, func(e manifest.Effect) bool { return e.Table == row.Table })
 	}
-	hasAmount := slices.ContainsFunc(r.Resend.once, func(e manifest.Effect) bool { return e.Verb == manifest.Adjust })
 	mayRepeat := slices.ContainsFunc(r.Resend.once, func(e manifest.Effect) bool { return !e.Verb.IsIdempotent() })
-	if isWorthARace := mayRepeat && (len(r.Outputs) > 0 || hasAmount); l.Again == nil || !isWorthARace {
+	if isWorthARace := mayRepeat && (len(r.Outputs) > 0 || r.Resend.HasAmount()); l.Again == nil || !isWorthARace {
 		return false
 	}
 	hasWritten := slices.ContainsFunc(l.Again.Commits, func(c Commit) bool { return slices.ContainsFunc(c.Changes, isJudged) })
@@ -144,7 +143,7 @@ func (r *Route) findRecordsOfCopies(l Lesson) {
 	both := r.totalsOf(slices.Concat(l.Commits, l.Again.Commits))
 	counted := lists.Keep(s.once, func(e manifest.Effect) bool { return !e.Verb.IsIdempotent() })
 	repeated := lists.Keep(counted, func(e manifest.Effect) bool { return both.Repeats(e, s.totals) })
-	hasRepeatedAmount := slices.ContainsFunc(repeated, func(e manifest.Effect) bool { return e.Verb == manifest.Adjust })
+	hasRepeatedAmount := slices.ContainsFunc(repeated, isAmount)
 	for _, e := range repeated {
 		mayBeLog := len(repeated) < len(counted) || len(s.once) > 1 && s.holdsRequest(e.Table, l)
 		s.isDoubtful[e.Table] = s.isDoubtful[e.Table] || mayBeLog && !hasRepeatedAmount
@@ -199,7 +198,7 @@ func (s *Resend) Lines() (lines []string) {
 }
 
 // HasCalls reports whether a call is among the judged effects.
-func (s *Resend) HasCalls() bool { return slices.ContainsFunc(s.once, isCall) }
+func (s *Resend) HasCalls() bool { return s != nil && slices.ContainsFunc(s.once, isCall) }
 
 func isCall(e manifest.Effect) bool { return e.Verb == manifest.CallOut }
 
@@ -219,6 +218,16 @@ func (r *Route) NeedsRetry() bool { return r.KeyKind().IsSent() && !r.mayLeaveGh
 func (s *Resend) IsJudgedTable(word string) bool {
 	return slices.ContainsFunc(s.once, func(e manifest.Effect) bool { return !isCall(e) && strings.EqualFold(e.Table, word) })
 }
+
+// HasAmountIn is like [Resend.IsJudgedTable], for the tables in which a number moves.
+func (s *Resend) HasAmountIn(word string) bool {
+	return slices.ContainsFunc(s.once, func(e manifest.Effect) bool { return isAmount(e) && strings.EqualFold(e.Table, word) })
+}
+
+// HasAmount reports whether a number that moves is among the judged effects.
+func (s *Resend) HasAmount() bool { return s != nil && slices.ContainsFunc(s.once, isAmount) }
+
+func isAmount(e manifest.Effect) bool { return e.Verb == manifest.Adjust }
 
 // Writes reports whether a word of a statement names a table that the route changes.
 func (r *Route) Writes(word string) bool {

@@ -26,6 +26,8 @@ type Findings struct {
 	PlaceWhy string
 	// hasCommitted means that a request that was tried as Place has changed a row.
 	hasCommitted bool
+	// callsInRequest means that the app makes an HTTP call before it answers.
+	callsInRequest bool
 	// sent is what has become of [Options.list].
 	sent sentList
 	// PlaceSteps come before Place for each order.

@@ -1,11 +1,14 @@
 package watch
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -44,10 +47,31 @@ func isNeededFor(leftovers []leftover, g GivenRequest) bool {
 	return slices.ContainsFunc(leftovers, func(l leftover) bool { return l.number == g.number || l.needsEarlier && g.number < l.number })
 }
 
+// callsInRequest needs a call for each request, because a relay inside the app may send during one by chance.
+func (w *watcher) callsInRequest() bool {
+	calls := lists.Keep(w.traffic.ownCalls, func(name string) bool {
+		return brokers.Of(cmp.Or(w.Target.Destinations[name].Kind, w.Target.Broker.Kind)).CallsConsumer
+	})
+	return len(calls) > 0 && len(calls) >= min(len(w.traffic.requests), sampleCount)
+}
+
+// addOrderAsLeftover makes a route of the order's own request too, if a retry of it could do harm. Only a route is sent again.
+func (in *Init) addOrderAsLeftover(f *Findings, typed []GivenRequest) {
+	if count := len(in.Draft.Manifest.App.Place); count > 0 && count <= len(typed) {
+		if order := typed[count-1]; f.callsInRequest || route.KeyOf(order.Request).Kind != "" {
+			f.Operations.leftovers = append(f.Operations.leftovers, leftover{order, "its request does not work by itself, so it is not sent again", true})
+		}
+	}
+}
+
 // tryLeftovers sends them in a new start, because the search for operations has used up their values.
 func (in *Init) tryLeftovers(ctx context.Context, start starter, f *Findings) error {
 	operations := &f.Operations
-	if len(operations.leftovers) == 0 || f.Failure != nil || in.destination().IsAbsent { // a route owes messages
+	if f.Failure != nil || in.destination().IsAbsent { // a route owes messages
+		return nil
+	}
+	typed, _ := in.requestsToApp()
+	if in.addOrderAsLeftover(f, typed); len(operations.leftovers) == 0 {
 		return nil
 	}
 	t, err := in.Target()
@@ -55,7 +79,7 @@ func (in *Init) tryLeftovers(ctx context.Context, start starter, f *Findings) er
 		return err
 	}
 	o := in.optionsFor(t)
-	given := lists.Keep(o.Requests, func(g GivenRequest) bool { return isNeededFor(operations.leftovers, g) })
+	given := lists.Keep(typed, func(g GivenRequest) bool { return isNeededFor(operations.leftovers, g) })
 	o.list, o.KeepsSchema, o.ShouldStop = requestsOf(given), false, nil
 	tried, err := start(ctx, o)
 	if err != nil || tried.Failure != nil {

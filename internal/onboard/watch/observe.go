@@ -111,7 +111,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	if err == nil {
 		out, err = job.RunLive(ctx, w.observe, w.watchUnlessStopped)
 		w.found.Destinations, w.found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
-		w.found.mayManageTables = w.traffic.mayManageTables.Load()
+		w.found.mayManageTables, w.found.callsInRequest = w.traffic.mayManageTables.Load(), w.callsInRequest()
 		w.found.hasRelayFinished = hasRelayFinished(out.History)
 		w.found.tlsSigns = diagnosis.FindTLSSigns(out.History)
 		w.found.furtherUses, w.found.hasFurtherMessage = w.traffic.further.usesByName, w.traffic.further.hasMessage

@@ -53,6 +53,8 @@ type traffic struct {
 	readCounts map[tableUse]int
 	// arePollsKnown is true once operations are tried. A read that finds nothing may then be one of a deleted order.
 	arePollsKnown bool
+	// ownCalls has the destination of each message that the app has sent while it answered a request.
+	ownCalls []string
 	// requests has the time from each request to its answer.
 	requests []footprint.Span
 	// isPlacing is true while the app answers a request. What the app reads then is no poll.
@@ -77,6 +79,7 @@ type tableUse struct {
 }
 
 func (t *traffic) observe(o wire.Observation) {
+	t.noteOwnCall(o)
 	if name := o.Link.Server.DestinationName(); name != "" {
 		t.withLock(func() { t.further.observe(name, o, t.messageLimit, t.isPlacing) })
 		return
@@ -114,6 +117,16 @@ func (t *traffic) observe(o wire.Observation) {
 				t.countConflict(o.Link.Role, use.table)
 			}
 		}
+	}
+}
+
+func (t *traffic) noteOwnCall(o wire.Observation) {
+	if recorder.IsPublish(o) && o.Link.Is(faults.App) {
+		t.withLock(func() {
+			if t.isPlacing {
+				t.ownCalls = append(t.ownCalls, o.Link.Server.DestinationName())
+			}
+		})
 	}
 }
 

@@ -92,7 +92,8 @@ func (in *Init) mayHaveOnlyRoutes(f *Findings) bool {
 	case f.Failure == nil, f.LacksTables, f.Refusal.IsToSetup, len(in.requests) == 0, in.hasTriedOrder, in.destination().IsAbsent:
 		return false
 	case f.Failure.Step == diagnosis.Order, f.Failure.Step == diagnosis.Committed:
-		return f.hasCommitted || len(in.requests) > 1
+		// A route's request gets the receivers that it needs before it can answer.
+		return f.hasCommitted || len(in.requests) > 1 || len(in.missingReceivers(f.Attempts)) > 0
 	}
 	return f.lacksEvents() && len(in.requests) > 1
 }

@@ -17,9 +17,12 @@ const (
 	sentAgain        = ", sent again"
 	twiceAtOnce      = ", twice at once"
 	twiceAtItsCommit = ", twice at its commit"
+	twiceAtItsRead   = ", twice at its read"
 )
 
-func resendEndings() []string { return []string{sentAgain, twiceAtOnce, twiceAtItsCommit} }
+func resendEndings() []string {
+	return []string{sentAgain, twiceAtOnce, twiceAtItsCommit, twiceAtItsRead}
+}
 
 // RouteShape says which runs a route has.
 type RouteShape struct {
@@ -28,6 +31,8 @@ type RouteShape struct {
 	Key        history.KeyKind
 	// HasCalls means that the request has calls that must not be repeated without a key.
 	HasCalls bool
+	// HasAmount means that the request moves a number, such as a balance.
+	HasAmount bool
 	// NeedsRetry means that no fault may hit the request, unless the sender then tries again.
 	NeedsRetry bool
 }
@@ -41,8 +46,12 @@ func RunsOfRoute(s TargetShape, r RouteShape) (runs []Run) {
 	if r.Key.IsSent() || r.HasCalls {
 		runs = append(runs, resendRun(s, r.Name, sentAgain))
 	}
-	if r.Key != "" && s.CanRunTwoApps {
-		runs = append(runs, resendRun(s, r.Name, twiceAtOnce), resendRun(s, r.Name, twiceAtItsCommit))
+	if r.Key == "" || !s.CanRunTwoApps {
+		return runs
+	}
+	runs = append(runs, resendRun(s, r.Name, twiceAtOnce), resendRun(s, r.Name, twiceAtItsCommit))
+	if r.HasAmount { // two copies that have both read the old number write the same new one, which hides their race
+		runs = append(runs, resendRun(s, r.Name, twiceAtItsRead))
 	}
 	return runs
 }
@@ -51,7 +60,8 @@ func resendRun(s TargetShape, route, ending string) Run {
 	run := RouteRun(s, route)
 	first := run.Scenario.Workload[0]
 	run.Name, run.Scenario.Workload = run.Name+ending, []scenario.Step{first, stepDoing(history.OpPlace, first.Subject())}
-	if hold, isRace := map[string]scenario.RacePoint{twiceAtOnce: scenario.BeforeWrite, twiceAtItsCommit: scenario.BeforeCommit}[ending]; isRace {
+	holdByEnding := map[string]scenario.RacePoint{twiceAtOnce: scenario.BeforeWrite, twiceAtItsCommit: scenario.BeforeCommit, twiceAtItsRead: scenario.BeforeRead}
+	if hold, isRace := holdByEnding[ending]; isRace {
 		run.Scenario.Workload = []scenario.Step{{Race: run.Scenario.Workload, Hold: hold}}
 	}
 	return run

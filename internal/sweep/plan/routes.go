@@ -24,7 +24,7 @@ func RouteRun(s TargetShape, route string) Run {
 // RunsWith returns [Runs], after all that a route may have if the named run is one of a route.
 func RunsWith(s TargetShape, name string) []Run {
 	if route, isRouteRun := RouteOfRun(name); isRouteRun {
-		return append(RunsOfRoute(s, RouteShape{Name: route, HasOutputs: true, Key: history.SureKey}), Runs(s)...)
+		return append(RunsOfRoute(s, RouteShape{Name: route, HasOutputs: true, Key: history.SureKey, HasAmount: true}), Runs(s)...)
 	}
 	return Runs(s)
 }

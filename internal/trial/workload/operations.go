@@ -199,6 +199,9 @@ func (h *raceHold) Release() {
 func selectRacePoint(isOwnTable func(word string) bool, at scenario.RacePoint) func(conn int, request label.Label) bool {
 	hasWrittenByConn := map[int]bool{}
 	return func(conn int, request label.Label) bool {
+		if at == scenario.BeforeRead {
+			return slices.ContainsFunc(request.Words(), isOwnTable)
+		}
 		writes := slices.ContainsFunc(request.WritingStatements(), func(statement label.Label) bool { return slices.ContainsFunc(statement.Words(), isOwnTable) })
 		hasWrittenByConn[conn] = hasWrittenByConn[conn] || writes
 		if at == scenario.BeforeCommit {

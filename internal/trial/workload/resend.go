@@ -40,6 +40,8 @@ func (w *Workload) tablesToHold(o *history.Operation, at scenario.RacePoint) fun
 	switch {
 	case w.Commits.Route == nil:
 		return o.ReadsTable
+	case at == scenario.BeforeRead:
+		return w.Commits.Route.Route.Resend.HasAmountIn
 	case at == scenario.BeforeCommit:
 		return w.Commits.Route.Route.Resend.IsJudgedTable
 	}
