@@ -29,6 +29,8 @@ type Outbox struct {
 	Attempts  int
 	Lease     Lease
 	LeaseTime time.Duration
+	// Renewal is how often a thread renews the lease of the row at which the relay works, or 0.
+	Renewal time.Duration
 	// Redelivery is the consumer's acknowledgement timeout in NATS. In Redis, it is how often the consumer claims pending entries.
 	Redelivery time.Duration
 	Outputs    Outputs
@@ -69,12 +71,17 @@ type Lease string
 
 // These constants are the values of [Lease].
 const (
-	NoLease       Lease = "none"
-	LeaseInRow    Lease = "row"
-	LeaseInMemory Lease = "memory" // a timer in the relay frees all claims
-	LeaseInRedis  Lease = "redis"
-	LeaseInBroker Lease = "broker" // a key in JetStream, which expires by the real clock
+	NoLease          Lease = "none"
+	LeaseInRow       Lease = "row"
+	LeaseByHeartbeat Lease = "heartbeat" // the row has the time of its claim or last renewal, and only the relay knows how long that counts
+	LeaseInMemory    Lease = "memory"    // a timer in the relay frees all claims
+	LeaseInRedis     Lease = "redis"
+	LeaseInBroker    Lease = "broker" // a key in JetStream, which expires by the real clock
 )
+
+func (l Lease) isTimeInRow() bool { return l == LeaseInRow || l == LeaseByHeartbeat }
+
+func (l Lease) canBeRenewed() bool { return l.isTimeInRow() || l == LeaseInRedis }
 
 // Bug is what is wrong with an outbox.
 type Bug string
@@ -87,6 +94,7 @@ const (
 	MarksBeforePublish Bug = "marks-before-publish"
 	GivesUp            Bug = "gives-up"
 	LeaseNeverEnds     Bug = "lease-never-ends"
+	RenewsForEver      Bug = "renews-for-ever" // after a failure the relay keeps its lease, and a thread keeps renewing it
 	LoopEndsOnError    Bug = "loop-ends-on-error"
 	ResendsWithNewIDs  Bug = "resends-with-new-ids" // once a publish has failed, every round sends the event again
 	AcksBeforeEffect   Bug = "acks-before-effect"
@@ -111,6 +119,7 @@ func symptoms() []symptom {
 		{MarksBeforePublish, faults.Relay, lost},
 		{GivesUp, faults.Relay, lost},
 		{LeaseNeverEnds, faults.Relay, lost},
+		{RenewsForEver, faults.Relay, []string{properties.NoLostEvent, properties.NoStall}},
 		{LoopEndsOnError, faults.Relay, []string{properties.NoStall}},
 		{ResendsWithNewIDs, faults.Relay, []string{properties.ComesToRest, properties.AppliedOnce}},
 		{AcksBeforeEffect, faults.Consumer, effects},
@@ -131,13 +140,13 @@ func (b Bug) symptom() symptom {
 }
 
 // limits are those that docs/guides/timeouts.md states for a clock.
-type limits struct{ poll, timerInMemory, reclaim, retries time.Duration }
+type limits struct{ poll, timerInMemory, reclaim, retries, renewal time.Duration }
 
 func (m Machine) limits() limits {
 	if m.HasRealClock {
-		return limits{poll: time.Minute, timerInMemory: time.Minute, reclaim: 5 * time.Minute, retries: time.Minute}
+		return limits{poll: time.Minute, timerInMemory: time.Minute, reclaim: 5 * time.Minute, retries: time.Minute, renewal: 500 * time.Millisecond}
 	}
-	return limits{poll: 10 * time.Minute, timerInMemory: time.Hour, reclaim: time.Hour, retries: 40 * time.Minute}
+	return limits{poll: 10 * time.Minute, timerInMemory: time.Hour, reclaim: time.Hour, retries: 40 * time.Minute, renewal: 30 * time.Minute}
 }
 
 // DrawOutbox draws an outbox within the manual's limits. A quarter of them have a bug.
@@ -151,7 +160,7 @@ func DrawOutbox(t *rapid.T) Outbox {
 	o := Outbox{
 		Bug: NoBug, Machine: m, Broker: rapid.SampledFrom([]brokers.Kind{brokers.NATS, brokers.Redis}).Draw(t, "broker"),
 		Poll: drawDuration(t, "poll", 50*time.Millisecond, most.poll), Batch: rapid.SampledFrom([]int{100, 2, 1}).Draw(t, "batch"),
-		Lease:           rapid.SampledFrom([]Lease{NoLease, LeaseInRow, LeaseInMemory, LeaseInRedis, LeaseInBroker}).Draw(t, "lease"),
+		Lease:           rapid.SampledFrom([]Lease{NoLease, LeaseInRow, LeaseByHeartbeat, LeaseInMemory, LeaseInRedis, LeaseInBroker}).Draw(t, "lease"),
 		HasPendingQuery: rapid.Bool().Draw(t, "pending query"), Background: drawBackground(t),
 		Outputs: rapid.SampledFrom([]Outputs{OnlyRow, OnlyCall, CallAndRow}).Draw(t, "outputs"),
 	}
@@ -174,6 +183,9 @@ func DrawOutbox(t *rapid.T) Outbox {
 		longestRedelivery = most.reclaim
 	}
 	o.LeaseTime, o.Redelivery = drawDuration(t, "lease time", 5*time.Second, longestLease), drawDuration(t, "redelivery", 5*time.Second, longestRedelivery)
+	if o.Bug == RenewsForEver || o.Bug == NoBug && rapid.Bool().Draw(t, "renews") {
+		o.Renewal = drawDuration(t, "renewal", 200*time.Millisecond, min(o.LeaseTime/2, most.renewal))
+	}
 	return o
 }
 
@@ -201,6 +213,10 @@ func (o *Outbox) addBug(t *rapid.T, bug Bug) {
 	case LeaseNeverEnds:
 		if o.Lease == NoLease {
 			o.Lease = LeaseInRow
+		}
+	case RenewsForEver:
+		if !o.Lease.canBeRenewed() {
+			o.Lease = LeaseInRedis
 		}
 	case NeverReclaims:
 		o.Broker, o.Lease = brokers.Redis, NoLease

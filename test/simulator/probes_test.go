@@ -69,11 +69,19 @@ func (w *world) moveStoredTimes(p *history.Probe) {
 		if row.claimedUntil == 0 || row.claimedUntil == forEver {
 			continue
 		}
-		if due := row.claimedUntil - w.serviceTime(); due > 0 {
+		if due := w.storedTime(row) - w.serviceTime(); due > 0 {
 			p.Future, p.Due = []string{column}, min(due, cmp.Or(p.Due, due))
 		}
 		p.Columns, row.claimedUntil = slices.Compact(append(p.Columns, column)), row.claimedUntil-p.Moved
 	}
+}
+
+// storedTime returns the time that a claimed row has in its column.
+func (w *world) storedTime(row *outboxRow) time.Duration {
+	if w.Lease == LeaseByHeartbeat {
+		return row.claimedUntil - w.LeaseTime
+	}
+	return row.claimedUntil
 }
 
 func (w *world) readExpiries() []history.ServiceTimers {

@@ -57,6 +57,11 @@ func TestSimulatedOutboxesThatOnceGotAWrongVerdict(t *testing.T) {
 			d.pollEvery(time.Minute)
 			d.Batch, d.HasPendingQuery, d.Background.Heartbeat = 2, false, time.Second
 		}},
+		{"a renewed key", RenewsForEver, false, func(d *draw) { d.Lease, d.LeaseTime, d.Renewal = LeaseInRedis, 30*time.Second, 10*time.Second }},
+		{"a key that is renewed once in half an hour", RenewsForEver, false, func(d *draw) { d.Lease, d.LeaseTime, d.Renewal = LeaseInRedis, time.Hour, 30*time.Minute }},
+		{"a renewed lease in a row", RenewsForEver, false, func(d *draw) { d.Lease, d.LeaseTime, d.Renewal = LeaseInRow, 5*time.Second, 2*time.Second }},
+		{"a heartbeat in a row", RenewsForEver, false, func(d *draw) { d.Lease, d.LeaseTime, d.Renewal = LeaseByHeartbeat, 2*time.Minute, time.Minute }},
+		{"a renewed lease in a row, on the real clock", RenewsForEver, true, func(d *draw) { d.Lease, d.LeaseTime, d.Renewal = LeaseInRow, time.Minute, 5*time.Second }},
 		{"a slow poll after a moved lease", LeaseNeverEnds, true, func(d *draw) {
 			d.pollEvery(30 * time.Second)
 			d.Lease, d.LeaseTime, d.HasOneOrder = LeaseInRow, 30*time.Minute, true

@@ -52,13 +52,47 @@ func (r *relay) round() bool {
 		return false
 	}
 	batch, ok := r.takeBatch()
+	if !ok {
+		return false
+	}
 	for i, row := range batch {
-		if ok && r.lock(row) && !r.relayRow(row) {
+		if !r.lock(row) {
+			continue
+		}
+		stopRenewing := r.startRenewing(row)
+		isRelayed := r.relayRow(row)
+		if !isRelayed && r.Bug == RenewsForEver {
+			return false
+		}
+		if stopRenewing(); !isRelayed {
 			r.release(batch[i:])
 			return false
 		}
 	}
-	return ok
+	return true
+}
+
+// startRenewing starts a thread that renews the row's lease.
+func (r *relay) startRenewing(row *outboxRow) (stop func()) {
+	isStopped := false
+	if r.Renewal > 0 && r.Lease.canBeRenewed() {
+		r.spawn(r.owner, func(t *thread) {
+			renewer := &relay{thread: t, db: t.newConn(faults.Postgres)}
+			for t.sleep(t.Renewal); !isStopped; t.sleep(t.Renewal) {
+				renewer.renew(row)
+			}
+		})
+	}
+	return func() { isStopped = true }
+}
+
+// renew does nothing for a lease that has ended.
+func (r *relay) renew(row *outboxRow) {
+	if r.expiryByKey[row.order] > r.serviceTime() {
+		r.expiryByKey[row.order] = r.leaseEnd()
+	} else if !row.isSent && row.claimedUntil > r.serviceTime() {
+		r.update("renew", []*outboxRow{row}, func(row *outboxRow) { row.claimedUntil = r.leaseEnd() })
+	}
 }
 
 func (r *relay) freeOldClaims() bool {
@@ -89,7 +123,7 @@ func (r *relay) takeBatch() (batch []*outboxRow, ok bool) {
 			batch = append(batch, row)
 		}
 	}
-	if r.Lease == LeaseInRow || r.Lease == LeaseInMemory {
+	if r.Lease.isTimeInRow() || r.Lease == LeaseInMemory {
 		return batch, r.update("claim", batch, func(row *outboxRow) { row.claimedUntil = r.leaseEnd() })
 	}
 	return batch, r.db.query(statement{label: "select " + r.outboxTable()}, func() int { return len(batch) })

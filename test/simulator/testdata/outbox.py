@@ -15,9 +15,12 @@ from vendor import pg
 
 OUTBOX = json.loads(os.environ["OUTBOX"])
 BUG, LEASE = OUTBOX["Bug"], OUTBOX["Lease"]
-POLL, MAX_BACKOFF, LEASE_TIME, REDELIVERY = (OUTBOX[key] / 1e9 for key in ("Poll", "MaxBackoff", "LeaseTime", "Redelivery"))
+POLL, MAX_BACKOFF, LEASE_TIME, RENEWAL, REDELIVERY = (OUTBOX[key] / 1e9 for key in ("Poll", "MaxBackoff", "LeaseTime", "Renewal", "Redelivery"))
 HEARTBEAT, CACHE_TIME = (OUTBOX["Background"][key] / 1e9 for key in ("Heartbeat", "CacheTime"))
 FAILURES = (OSError, pg.Refused)
+# A heartbeat stores the present, and any other lease its end.
+AHEAD, TOLERATED_AGE = (0, LEASE_TIME) if LEASE == "heartbeat" else (LEASE_TIME, 0)
+CLAIM, HAS_ENDED = f"claimed_until = now() + interval '{AHEAD} s'", f"claimed_until <= now() - interval '{TOLERATED_AGE} s'"
 
 
 class Link:
@@ -87,16 +90,22 @@ class Relay:
             self.free_claims_at = time.monotonic() + LEASE_TIME
         batch = sorted(Row(int(seq), order, sent == "t") for seq, order, sent in self.take_batch())
         for i, row in enumerate(batch):
+            stopped = threading.Event()
             try:
                 if self.lock(row):
+                    if RENEWAL:
+                        threading.Thread(target=renew, args=[row, stopped], daemon=True).start()
                     for step in (self.mark, self.publish) if BUG == "marks-before-publish" else (self.publish, self.mark):
                         step(row)
             except FAILURES:
-                self.release(batch[i:])
+                if BUG != "renews-for-ever":
+                    stopped.set()
+                    self.release(batch[i:])
                 raise
+            stopped.set()
 
     def take_batch(self) -> list[list[str]]:
-        due = "NOT sent AND NOT claimed AND (claimed_until IS NULL OR claimed_until <= now())"
+        due = f"NOT sent AND NOT claimed AND (claimed_until IS NULL OR {HAS_ENDED})"
         if BUG == "gives-up":
             due += f" AND attempts < {OUTBOX['Attempts']}"
         elif BUG == "resends-with-new-ids":
@@ -106,9 +115,9 @@ class Relay:
                 return []
             due += f" AND ref IN ({', '.join(map(pg.quote, jobs))})"
         rows = f"FROM outbox WHERE {due} ORDER BY seq LIMIT {OUTBOX['Batch']}"
-        if LEASE not in ("row", "memory"):
+        if LEASE not in ("row", "heartbeat", "memory"):
             return self.db.run(f"SELECT seq, ref, sent {rows}")
-        claim = "claimed = true" if LEASE == "memory" or BUG == "lease-never-ends" else f"claimed_until = now() + interval '{LEASE_TIME} s'"
+        claim = "claimed = true" if LEASE == "memory" or BUG == "lease-never-ends" else CLAIM
         return self.db.run(f"UPDATE outbox SET {claim} WHERE seq IN (SELECT seq {rows}) RETURNING seq, ref, sent")
 
     def lock(self, row: Row) -> bool:
@@ -133,11 +142,21 @@ class Relay:
                     rest[0].seq, {row.seq for row in rest})
 
 
+def renew(row: Row, stopped: threading.Event) -> None:
+    db, cache = Database(), brokers.Redis(os.environ["CACHE_URL"])
+    while not stopped.wait(RENEWAL):
+        with contextlib.suppress(*FAILURES):
+            if LEASE == "redis":
+                cache.call("EXPIRE", row.order, int(LEASE_TIME))
+            elif LEASE in ("row", "heartbeat"):
+                db.run(f"UPDATE outbox SET {CLAIM} WHERE seq = %s AND NOT sent AND NOT {HAS_ENDED}", row.seq)
+
+
 def send_heartbeats() -> None:
     db = Database()
     while True:
         with contextlib.suppress(*FAILURES):
-            db.run("UPDATE workers SET beats = beats + 1")
+            db.run("UPDATE workers SET seen_at = now()")
         time.sleep(HEARTBEAT)
 
 

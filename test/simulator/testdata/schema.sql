@@ -7,6 +7,6 @@ CREATE TABLE outbox (
     claimed boolean NOT NULL DEFAULT false,
     claimed_until timestamptz
 );
-CREATE TABLE workers (id integer PRIMARY KEY, beats integer NOT NULL);
-INSERT INTO workers VALUES (1, 0);
+CREATE TABLE workers (id integer PRIMARY KEY, seen_at timestamptz);
+INSERT INTO workers VALUES (1, NULL);
 CREATE TABLE effects (seq serial PRIMARY KEY, event_id text NOT NULL, ref text NOT NULL);
