@@ -27,13 +27,14 @@ type procStat struct {
 	isDead                    bool
 	// hasNoEnvironment is true in the middle of an exec or an exit, when the process briefly has no environment.
 	hasNoEnvironment bool
+	environmentSize  uint64
 	// endedChildrenTicks is the processor time of the children that the process has reaped.
 	endedChildrenTicks uint64
 }
 
 // parseProcStat parses the content of /proc/PID/stat (see proc(5)). The process name is in parentheses, and may
 // itself contain spaces and parentheses. The fields after the name include state (3), ppid (4), pgrp (5), flags
-// (9), cutime (16), cstime (17), num_threads (20), starttime (22) and env_end (51).
+// (9), cutime (16), cstime (17), num_threads (20), starttime (22), startcode (26), env_start (50) and env_end (51).
 func parseProcStat(pid int, line []byte) (procStat, bool) {
 	end := bytes.LastIndexByte(line, ')')
 	if end < 0 {
@@ -58,10 +59,15 @@ func parseProcStat(pid int, line []byte) (procStat, bool) {
 	// exited while other threads still run.
 	s.isDead = (fields[0][0] == 'Z' && number(20) <= 1) || fields[0][0] == 'X'
 	const kernelThread = 0x00200000 // PF_KTHREAD of include/linux/sched.h
-	s.hasNoEnvironment = number(51) == 0 && number(9)&kernelThread == 0
+	// An exec first sets both ends of the environment to one address, and sets startcode only when it has filled them in.
+	s.hasNoEnvironment = (number(51) == 0 || number(26) == 0) && number(9)&kernelThread == 0
+	s.environmentSize = number(51) - number(50)
 	s.endedChildrenTicks = number(16) + number(17)
 	return s, true
 }
+
+// firstReadSize is how much of a file in /proc the first read takes.
+const firstReadSize = 16 << 10
 
 // procReader reads small files in /proc into one reused buffer.
 type procReader struct{ buf []byte }
@@ -69,7 +75,7 @@ type procReader struct{ buf []byte }
 // read returns the content of a file. The result is valid until the next call.
 func (r *procReader) read(name string) ([]byte, error) {
 	if r.buf == nil {
-		r.buf = make([]byte, 16<<10)
+		r.buf = make([]byte, firstReadSize)
 	}
 	fd, err := openForReading(name)
 	if err != nil {
@@ -110,9 +116,9 @@ func (r *procReader) readProcStat(pid int) (procStat, bool) {
 }
 
 // hasEnvMarker reports whether the process was started with marker (NAME=value) in its environment. The second
-// result, "unsure", is true if the process has no environment variables at the moment, for example during an exec.
+// result, "unsure", is true if an exec or an exit has kept the environment from being read.
 func (r *procReader) hasEnvMarker(pid int, marker string) (yes, unsure bool) {
-	const maxReads = 3 // an empty environment is read again, because the process may have just finished an exec
+	const maxReads = 3 // an exec between the open and a read leaves nothing more to read
 	for range maxReads {
 		// If a process has no memory of its own, some kernels fail this read and other kernels return an empty
 		// file.
@@ -120,16 +126,19 @@ func (r *procReader) hasEnvMarker(pid int, marker string) (yes, unsure bool) {
 		if errors.Is(err, syscall.EACCES) || errors.Is(err, syscall.EPERM) {
 			return false, false // the process belongs to another user
 		}
-		if len(env) > 0 {
-			return containsEnvEntry(env, marker), false
+		if yes = containsEnvEntry(env, marker); yes || len(env) > 0 && len(env) < firstReadSize {
+			return yes, false
 		}
-		if now, ok := r.readProcStat(pid); !ok || now.isDead {
+		switch now, ok := r.readProcStat(pid); {
+		case !ok || now.isDead:
 			return false, false
-		} else if now.hasNoEnvironment {
+		case now.hasNoEnvironment:
 			return false, true
+		case now.environmentSize == uint64(len(env)):
+			return false, false
 		}
 	}
-	return false, false // the process was started with an empty environment
+	return false, true
 }
 
 func containsEnvEntry(env []byte, entry string) bool {

@@ -34,6 +34,15 @@ func TestParseStatus(t *testing.T) {
 	}
 }
 
+func TestAnEmptyEnvironmentCountsOnlyAfterTheExec(t *testing.T) {
+	for startCode, isExecuting := range map[string]bool{"0": true, "4096": false} {
+		line := "12 (sh) R" + strings.Repeat(" 1", 22) + " " + startCode + strings.Repeat(" 1", 23) + " 9000 9000 0"
+		if got, _ := parseProcStat(12, []byte(line)); got.hasNoEnvironment != isExecuting || got.environmentSize != 0 {
+			t.Errorf("with the startcode %s: %+v", startCode, got)
+		}
+	}
+}
+
 // A process in the middle of executing a program has no environment for a
 // moment; it must not slip through. Here a tower of programs executes one
 // another as fast as it can.
