@@ -41,6 +41,9 @@ type incidentCase struct {
 type incidentPlayer struct {
 	run   *Run
 	cases []*incidentCase // nil until the incidents are fitted to the target
+
+	paceMu sync.Mutex // held while a sample is executed
+	pace   incident.Pace
 }
 
 // hasBegun reports whether the incidents are fitted to the target, which has then passed a trial without faults.
@@ -114,10 +117,13 @@ func (p *incidentPlayer) whyNotApplicable(c incident.Case) string {
 	return p.run.whyNotApplicable(c.Scenario)
 }
 
-// casesToExecute returns the applicable cases of this shard in their order, and marks those of other shards.
+// casesToExecute returns the applicable cases of this shard, and marks those of other shards. The short ones come first, so that a
+// run which is ended early has most of its verdicts. A backlog comes last, because only the target's pace shows how long it takes.
 func (p *incidentPlayer) casesToExecute() (own []*incidentCase) {
 	all := slices.DeleteFunc(slices.Clone(p.cases), func(c *incidentCase) bool { return c.entry.Status == report.VariantNotApplicable })
-	slices.SortStableFunc(all, func(a, b *incidentCase) int { return cmp.Compare(b.RoughDuration(), a.RoughDuration()) })
+	slices.SortStableFunc(all, func(a, b *incidentCase) int {
+		return cmp.Or(cmp.Compare(a.Backlog(), b.Backlog()), cmp.Compare(a.RoughDuration(), b.RoughDuration()))
+	})
 	for i, c := range all {
 		if shard := p.run.Options.Shard; shard.Of > 0 && i%shard.Of != shard.Index-1 {
 			c.entry.Reason = report.ReasonShard
@@ -125,16 +131,15 @@ func (p *incidentPlayer) casesToExecute() (own []*incidentCase) {
 			own = append(own, c)
 		}
 	}
-	// The slowest first gives the shortest run. A run that may end early gets more verdicts from the fastest first.
-	if p.run.Budget.totalTime > 0 || p.run.Options.StopAtFirst {
-		slices.Reverse(own)
-	}
 	return own
 }
 
 // playCase executes a case, fills in its entry, and passes the trial to triage.
 func (p *incidentPlayer) playCase(ctx context.Context, w Worker, c *incidentCase, recorded scenario.Scenario) error {
 	c.hasBegun = true
+	if err := p.sizeBacklog(ctx, w, c); err != nil {
+		return err
+	}
 	if len(c.Scenario.AllFaults()) > 0 && !p.run.Baselines.tryBorrow(c.Scenario, recorded) {
 		calm, err := w.Execute(ctx, c.Scenario.Calm(), trial.Options{})
 		if err != nil {
@@ -162,6 +167,30 @@ func (p *incidentPlayer) playCase(ctx context.Context, w Worker, c *incidentCase
 		}
 	}
 	return w.Triage(ctx, t, "incident "+c.Name)
+}
+
+// sizeBacklog makes the case's backlog smaller if the target would need too long for it.
+func (p *incidentPlayer) sizeBacklog(ctx context.Context, w Worker, c *incidentCase) error {
+	if c.Backlog() == 0 {
+		return nil
+	}
+	p.paceMu.Lock()
+	defer p.paceMu.Unlock()
+	for sample, isNeeded := c.NextSample(p.pace); isNeeded; sample, isNeeded = c.NextSample(p.pace) {
+		t, err := w.Execute(ctx, sample, trial.Options{})
+		if err != nil {
+			return err
+		}
+		pace := incident.PaceOf(t.History)
+		if t.Judgement.Verdict != properties.Pass || pace.Orders <= p.pace.Orders { // its time is that of a bug, which the story has to show
+			return nil
+		}
+		p.pace = pace
+	}
+	if sized, note := c.Sized(p.pace); note != "" {
+		c.Scenario, c.entry.Notes = sized, append(c.entry.Notes, note)
+	}
+	return nil
 }
 
 // describeTrial writes what a variant's trial has shown into the variant's entry.
@@ -243,7 +272,7 @@ func (p *incidentPlayer) results() (list []report.Incident) {
 			}
 			entry := c.entry
 			if c.hasBegun && entry.Status == report.VariantNotTried {
-				entry.Notes = []string{"Its trial had begun, and was ended without a verdict."}
+				entry.Notes = append(slices.Clip(entry.Notes), "Its trial had begun, and was ended without a verdict.")
 			}
 			out.Variants = append(out.Variants, entry)
 		}

@@ -106,7 +106,7 @@ func TestEachViolatedVariantIsReplayedSavedAndReported(t *testing.T) {
 	for _, c := range job.calls {
 		trials = append(trials, firstOrderOf(c.scenario))
 	}
-	wantEqual(t, "one recording, the slowest variant first, and one replay of each violation", trials, "o1", "slow", "kill", "calm", "calm", "still", "still", "chosen", "chosen")
+	wantEqual(t, "one recording, the slowest variant last, and one replay of each violation", trials, "o1", "kill", "calm", "calm", "still", "still", "chosen", "chosen", "slow")
 	for _, p := range result.Properties {
 		for _, v := range p.Violations {
 			saved, err := scenario.Load(v.Scenario)
@@ -186,5 +186,5 @@ func TestIncidentsThatJudgeNothingDoNotPass(t *testing.T) {
 func TestIncidentsStopAtTheFirstViolationIfAsked(t *testing.T) {
 	r, _ := newIncidentRun(t, map[string]answer{"kill": loss("kill")})
 	r.Options.StopAtFirst = true
-	wantEqual(t, "statuses", []string{statusesOf(execute(t, r))}, "fail, violated: violated survived survived not_tried survived not_applicable")
+	wantEqual(t, "statuses", []string{statusesOf(execute(t, r))}, "fail, violated: violated not_tried not_tried not_tried not_tried not_applicable")
 }

@@ -288,7 +288,7 @@ func (t Target) roles(word string) ([]faults.Role, error) {
 	}
 }
 
-// RoughDuration guesses how long the case's trial takes. It is only good enough to start the slow trials first.
+// RoughDuration guesses how long the case's trial takes. It is only good enough to put the trials in order.
 func (c Case) RoughDuration() time.Duration {
 	const perOrder, perSlowFault = 5 * time.Millisecond, 5 * time.Second
 	placed, _ := c.Scenario.Orders()
