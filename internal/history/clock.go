@@ -9,6 +9,8 @@ type ClockSkip struct {
 	// IsUncounted is true for the steps of a time probe or an elapse. The history's time leaves them out, as it does when
 	// those move the rows.
 	IsUncounted bool `json:"uncounted,omitempty"`
+	// MayEndLease is true if the step was too long for the holder of a lease to renew it. What arrives afterwards might never have come.
+	MayEndLease bool `json:"may_end_lease,omitempty"`
 }
 
 // SkippedTime returns how much of a history's time did not pass in real time. The result hasSkipped is also true if the

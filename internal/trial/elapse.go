@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/trial/leaseguard"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -14,8 +15,11 @@ func (t *trial) ageServices(ctx context.Context, a target.Aging) []target.AgedSe
 	return t.instances.AgeServices(ctx, t.launcher.Stack.AllDestinations(), a)
 }
 
-func (t *trial) watchRenewals(ctx context.Context, r *target.Renewals, now time.Duration) {
-	t.instances.WatchRenewals(ctx, t.launcher.Stack.AllDestinations(), r, now)
+func (t *trial) newLeaseGuard() *leaseguard.Guard {
+	return leaseguard.New(leaseguard.Config{
+		IsStrict: t.options.KeepsLeases, DB: t.db, Commits: t.commitLog, Instances: t.instances, Destinations: t.launcher.Stack.AllDestinations(),
+		Recorder: t.recorder, Uptime: t.health.Uptime,
+	})
 }
 
 // passTime carries out an elapse. It returns the columns in the tables of the publisher and the consumers for which the

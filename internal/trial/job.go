@@ -264,6 +264,9 @@ type Options struct {
 	// RealTime puts off the first probe of a role. Use this option to confirm a violation that a moved timestamp may have
 	// caused.
 	RealTime properties.RealWait
+	// KeepsLeases lets no step of the clock end a lease that is being renewed, however many steps that takes. Use this option to
+	// confirm a pass that such a step may have caused.
+	KeepsLeases bool
 	// Route is set if the scenario's orders are its requests. The scenario must fit it, see [WhyRouteDoesNotFit].
 	Route *Route
 	// RealClock keeps the trial from skipping idle time.

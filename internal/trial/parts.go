@@ -136,10 +136,11 @@ func (t *trial) createRemainingComponents(j *Job) {
 		t.ledgers.AddDestination(d)
 	}
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
+	t.prober.Leases = t.newLeaseGuard()
 	if t.isOnClock {
 		t.skipper = skipper.New(skipper.Config{
 			Choice: j.clockChoice, AreFaultsWaiting: func() bool { return t.nemesis.AreFaultsWaiting() }, IsDelayingPublish: t.isDelayingPublish,
-			Stack: l.Stack, Stream: t.stream, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime,
+			Stack: l.Stack, Stream: t.stream, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime, Leases: t.prober.Leases,
 		})
 	}
 	t.nemesis = nemesis.New(nemesis.Config{
@@ -149,7 +150,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		Stack: l.Stack, DB: t.db, Stream: t.stream,
 	})
 	t.drain = drain.New(drain.Config{
-		Limits: t.limits, PublisherRole: l.PublisherRole(), Probe: t.prober.Probe, WatchKeys: t.prober.WatchKeys, OnWait: t.options.OnWait, OnWork: t.options.OnWork,
+		Limits: t.limits, PublisherRole: l.PublisherRole(), Probe: t.prober.Probe, ReadLeases: t.prober.Leases.Read, OnWait: t.options.OnWait, OnWork: t.options.OnWork,
 		ShouldSkipWaitBetweenSteps: progress.ShouldSkipNextWait, Board: t.proxyBoard, Stream: t.stream, Instances: g, Health: t.health, Recorder: t.recorder,
 		Ledgers: t.ledgers, Connections: t.connections, Skipper: t.skipper, Log: l.Log,
 	})
@@ -177,7 +178,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	})
 	p := t.prober
 	p.PlaceOrder, p.DB, p.Commits, p.Nemesis, p.Recorder = t.workload.PlaceExtraOrder, t.db, t.commitLog, t.nemesis, t.recorder
-	p.AgeServices, p.WatchRenewals, p.Skipper, p.Ledgers = t.ageServices, t.watchRenewals, t.skipper, t.ledgers
+	p.AgeServices, p.Skipper, p.Ledgers = t.ageServices, t.skipper, t.ledgers
 	t.createAlarmWatcher()
 	if t.options.IsRecheck && j.startedTrialCount%2 == 1 {
 		t.workload.StepDelay = recheckStepDelay

@@ -12,9 +12,11 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/history/lease"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/trial/leaseguard"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
@@ -36,8 +38,6 @@ type prober struct {
 	PlaceOrder func(context.Context, scenario.Order)
 	// AgeServices is [target.Group.AgeServices] for the trial's destinations.
 	AgeServices func(context.Context, target.Aging) []target.AgedService
-	// WatchRenewals is [target.Group.WatchRenewals] for them.
-	WatchRenewals func(context.Context, *target.Renewals, time.Duration)
 
 	DB       database.Database
 	Commits  *ledger.CommitLog
@@ -45,13 +45,11 @@ type prober struct {
 	Recorder *recorder.Recorder
 	Ledgers  *ledger.Reader
 	Skipper  *skipper.Skipper
+	Leases   *leaseguard.Guard
 
 	// tables are what the database's log showed at the first move of the series. Reading the log of a relay that spins takes long.
 	series moveSeries
 	tables eventpath.HopTables
-
-	renewals      target.Renewals
-	keysWatchedAt time.Duration
 }
 
 // moveSeries identifies the time probes between which nothing has changed.
@@ -86,7 +84,7 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	p.series = moveSeries{}
 	p.Nemesis.Health.TolerateTargetErrors()
 	if probe.Kind == history.ProbeRestart {
-		p.renewals = target.Renewals{} // their holder may be dead
+		p.Leases.Forget()
 		p.record(probe)
 		if probe.WithConsumer {
 			if err := p.Nemesis.Restart(faults.Consumer); err != nil {
@@ -111,33 +109,19 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 
 // moveTimeOutsideDatabase ages the leases in each Redis, unless the clock does that, and notes them in the probe. Nothing shows
 // which side a key belongs to. So changed keys count as a moved column, and a violation that follows needs a trial in real time.
-func (p *prober) moveTimeOutsideDatabase(ctx context.Context, probe *history.Probe) {
-	aging := target.Aging{LongestLease: outlook.LongestLease, OnlyLeases: true, Spared: outlook.SparedKeyTime(*probe), Renewals: p.renewals}
+func (p *prober) moveTimeOutsideDatabase(ctx context.Context, probe *history.Probe) (putOff []lease.Name) {
+	aging := target.Aging{LongestLease: outlook.LongestLease, OnlyLeases: true, Spared: outlook.SparedKeyTime(*probe), Renewed: p.Leases.Renewed()}
 	if !probe.OnClock {
 		aging.By = probe.Moved
 	}
 	for _, s := range p.AgeServices(ctx, aging) {
 		s.WasMoved = s.WasMoved || probe.OnClock
-		probe.Services = append(probe.Services, s.ServiceTimers)
+		probe.Services, putOff = append(probe.Services, s.ServiceTimers), append(putOff, s.PutOff...)
 		if keys := "the keys of " + s.Service; s.HasChanged && !slices.Contains(probe.Columns, keys) {
 			probe.Columns = append(probe.Columns, keys)
 		}
 	}
-}
-
-// WatchKeys looks for renewed locks while something is missing. A clock that skips needs none of that, because their holders follow it.
-func (p *prober) WatchKeys(ctx context.Context) error {
-	const interval, longestPauseOfSkips = 500 * time.Millisecond, 5 * time.Second
-	now, changedAt := p.Recorder.Elapsed(), p.lastChangeAt()
-	isSkipping := p.Recorder.HasSkippedWithin(longestPauseOfSkips)
-	if !p.renewals.HasPutOffAging() && (isSkipping || changedAt > p.keysWatchedAt) {
-		p.renewals, p.keysWatchedAt = target.Renewals{}, now // the renewals before a fault say nothing about the time after it
-	}
-	if now >= p.keysWatchedAt+interval {
-		p.keysWatchedAt = now
-		p.WatchRenewals(ctx, &p.renewals, now)
-	}
-	return ctx.Err()
+	return putOff
 }
 
 func (p *prober) record(probe history.Probe) {
@@ -176,7 +160,8 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 		hop = eventpath.ConsumerHop
 	}
 	skip := func(table string) bool { return !probe.WithConsumer && p.tables.BelongsToOthers(hop, table) }
-	if err := p.moveRows(ctx, &probe, skip); err != nil {
+	putOff, err := p.moveRows(ctx, &probe, skip)
+	if err != nil {
 		return err
 	}
 	if series != p.series {
@@ -187,34 +172,48 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 		}
 		p.series, probe.Unmoved = series, unmoved
 	}
-	p.moveTimeOutsideDatabase(ctx, &probe)
+	p.Leases.NoteAging(probe.Moved, append(putOff, p.moveTimeOutsideDatabase(ctx, &probe)...))
 	p.record(probe)
 	return nil
 }
 
-func (p *prober) moveRows(ctx context.Context, probe *history.Probe, skip func(table string) bool) error {
+// moveRows returns the renewed leases whose aging it has put off.
+func (p *prober) moveRows(ctx context.Context, probe *history.Probe, skip func(table string) bool) (putOff []lease.Name, _ error) {
 	liveSince := recorder.Ask(p.Recorder, func(f *outlook.Fold, now time.Duration) time.Duration { return f.LiveSince(probe.Role, now) })
 	holdsEvents := func(table string) bool {
 		isOfConsumer := probe.Role == faults.Consumer || probe.WithConsumer && p.tables.IsUsedBy(eventpath.ConsumerHop, table)
 		return isOfConsumer || !p.Commits.IsAvailable || p.tables.MayHoldEvents(table)
 	}
+	var leased []database.LeasedRows
 	var moved database.MovedTime
+	for _, l := range p.renewedRows(skip, holdsEvents) {
+		leased, putOff = append(leased, leaseguard.RowsOf(l)), append(putOff, l.Name)
+		moved.Columns = append(moved.Columns, l.Table+"."+l.Column) // it may yet move
+	}
 	for _, db := range p.DB.All() {
 		if db.Owner() != "" && probe.Role != faults.Consumer && !probe.WithConsumer {
 			continue
 		}
 		more, err := db.MoveTimeBack(ctx, database.TimeShift{
-			By: probe.Moved, LiveSince: p.Recorder.WallTime(liveSince),
+			By: probe.Moved, LiveSince: p.Recorder.WallTime(liveSince), Leased: leased,
 			Skip:        func(table string) bool { return skip(history.TableIn(db.Owner(), table)) },
 			HoldsEvents: func(table string) bool { return holdsEvents(history.TableIn(db.Owner(), table)) },
 		})
 		if err != nil {
-			return fmt.Errorf("move the database's time: %w", err)
+			return nil, fmt.Errorf("move the database's time: %w", err)
 		}
 		moved = moved.With(more)
 	}
 	probe.Columns, probe.Future, probe.Due, probe.Refused = moved.Columns, moved.Future, moved.Due, moved.Refused
-	return nil
+	return putOff, nil
+}
+
+// renewedRows returns the renewed leases that a move would otherwise end. It spares a heartbeat in a table without events anyway.
+func (p *prober) renewedRows(skip, holdsEvents func(table string) bool) []lease.Lease {
+	return slices.DeleteFunc(p.Leases.Renewed(), func(l lease.Lease) bool {
+		isLiveRow := !l.IsDeadline && !holdsEvents(l.Table)
+		return l.IsKey() || skip(l.Table) || isLiveRow
+	})
 }
 
 // rowsOfMissing returns a filter for the rows that may belong to what the role owes. The times in other rows, such as the

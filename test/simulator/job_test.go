@@ -49,6 +49,7 @@ func (j *Job) Execute(_ context.Context, s scenario.Scenario, baseline *history.
 	if t.canSkip = !o.RealClock && j.Clock.WhyReal() == ""; o.Route != nil {
 		target = o.Route.Target(target)
 	}
+	t.leases.IsStrict = o.KeepsLeases
 	limits := trial.LimitsFor(target, s, o)
 	head := &history.Trial{
 		Version: history.Version, Target: j.Target.Name, Consumers: []string{consumerName}, Promise: limits.DeadlineForProof(), OrderTable: "orders",

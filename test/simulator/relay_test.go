@@ -39,7 +39,7 @@ func runRelay(t *thread) {
 
 func sendHeartbeats(t *thread) {
 	for db := t.newConn(faults.Postgres); ; t.sleep(t.Background.Heartbeat) {
-		db.query(statement{label: "update workers"}, func() int { return 1 })
+		db.query(statement{label: "update workers"}, func() int { t.heartbeatAt = t.serviceTime(); return 1 })
 	}
 }
 

@@ -25,6 +25,7 @@ type servers struct {
 
 	expiryByKey map[string]time.Duration
 	jobs        []string
+	heartbeatAt time.Duration
 	// realExpiryByKey holds the keys in the broker.
 	realExpiryByKey map[string]time.Duration
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/lease"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 )
 
@@ -26,6 +27,7 @@ type world struct {
 	now, skipped, uncounted time.Duration
 	canSkip                 bool
 	passage                 outlook.Passage
+	leases                  lease.Watch
 	// newsAt is when something last happened that the harness would look at.
 	newsAt time.Duration
 
@@ -165,9 +167,10 @@ func (w *world) passRealTime() {
 
 // passTime skips if the outlook allows that, and otherwise lets a little real time pass.
 func (w *world) passTime() {
+	w.readLeases()
 	if _, isIdle := w.nextThread(); w.canSkip && isIdle {
 		if step := min(w.fold.Pace().NextSkip(w.now), w.clockRoom().LongestStep); step > 0 {
-			w.skip(history.ClockSkip{By: step})
+			w.skip(w.leases.Fit(history.ClockSkip{By: step}, 0, w.wallTime()))
 			return
 		}
 	}

@@ -124,6 +124,8 @@ const (
 	// minSteps gives the periodic jobs some runs while a probe or an elapse lets time pass. If a connection allows only short steps,
 	// a trial can afford maxSlowSteps that wait for a server, or maxQuickSteps that do not.
 	minSteps, maxSlowSteps, maxQuickSteps = 2, 50, 500
+	// maxStepsForLease lets a timer in memory have its hour beside a lease of one second. Few trials need so many.
+	maxStepsForLease = 4000
 )
 
 // MaxStalls is how often the harness may get no CPU time during one wait. With more stalls, the machine is too busy

@@ -1,6 +1,11 @@
 package outlook
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+)
 
 // This file divides the minutes or days of a time probe or an elapse into steps of the clock.
 
@@ -22,6 +27,28 @@ func (p Pace) CanProbeOnClock(d time.Duration, room ClockRoom) bool {
 	isWorthManySteps := d < LongestLease && !room.AreStepsSlow
 	return room.CanElapse(d) || isWorthManySteps && room.LongestStep >= d/maxQuickSteps
 }
+
+// MayLeaseHoldBack reports whether the end of a lease could decide the verdict by bringing what is missing. It cannot while a fault
+// lasts, or once a restart has been needed.
+func (p Pace) MayLeaseHoldBack() bool {
+	f := p.fold
+	wasRestarted := slices.ContainsFunc(f.inquiries, func(q *inquiry) bool { return q.find(history.ProbeRestart) != nil })
+	return f.ledgers.isAnythingMissing() && len(f.health.firedAtByActiveFault) == 0 && !wasRestarted
+}
+
+// ShortestUsualStep returns the steps that a time probe can afford throughout, so that a lease is renewed in time.
+func (p Pace) ShortestUsualStep(probe time.Duration) time.Duration {
+	switch {
+	case probe >= LongestLease:
+		return probe / maxSlowSteps
+	case p.fold.Limits.Recheck:
+		return probe / maxQuickSteps
+	}
+	return probe / maxStepsForLease
+}
+
+// ShortestStep returns the least step of a passage, which must end even if it finds a shorter lease on its way.
+func ShortestStep(total time.Duration) time.Duration { return total / (2 * maxStepsForLease) }
 
 // Passage chooses the steps of one trial. The zero value is ready to use.
 type Passage struct {

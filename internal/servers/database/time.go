@@ -51,6 +51,28 @@ type TimeShift struct {
 	// LiveSince protects no row.
 	HoldsEvents func(table string) bool
 	LiveSince   time.Time
+	// Leased rows are left alone in any table. With OnlyLeased, all other rows are left alone instead.
+	Leased     []LeasedRows
+	OnlyLeased bool
+}
+
+// Skips reports whether no row of the table moves.
+func (s TimeShift) Skips(table string) bool {
+	if s.OnlyLeased {
+		return !slices.ContainsFunc(s.Leased, func(l LeasedRows) bool { return l.Table == table })
+	}
+	return s.Skip != nil && s.Skip(table)
+}
+
+// LeasesIn returns the elements of Leased for one column.
+func (s TimeShift) LeasesIn(table, column string) []LeasedRows {
+	return slices.DeleteFunc(slices.Clone(s.Leased), func(l LeasedRows) bool { return l.Table != table || l.Column != column })
+}
+
+// LeasedRows are the rows whose column has a time within a span. A single value would not do, because their holder keeps changing it.
+type LeasedRows struct {
+	Table, Column string
+	From, Until   time.Time
 }
 
 // MovedTime is the result of [Clock.MoveTimeBack]. It does not cover the rows that the [TimeShift] leaves alone.

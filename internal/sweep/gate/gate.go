@@ -1,8 +1,8 @@
 // Package gate decides from a scenario's trials so far whether to report one of them, to execute another, or to say unknown.
 // Every judged trial of a run passes it. It executes nothing and keeps no state.
 //
-// The first trial takes shortcuts, and its pass counts. A violation counts only if no shortcut of its trial may have caused it.
-// It is dropped only if a shortcut explains it, and a trial without that shortcut does not show it.
+// The first trial takes shortcuts, and its pass counts unless it may have ended a lease. A violation counts only if no shortcut
+// of its trial may have caused it. It is dropped only if a shortcut explains it, and a trial without that shortcut does not show it.
 package gate
 
 import (

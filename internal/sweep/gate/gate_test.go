@@ -24,6 +24,8 @@ var (
 	short  = Question{Purpose: ForCell, ExpectsViolation: true}
 )
 
+var stepsOverLease = has(history.Event{Clock: &history.ClockSkip{By: time.Minute, MayEndLease: true}})
+
 // rows have the trials, of which the last recurs. They want the reasons to repeat, the verdict, and the trial that counts.
 var rows = map[string]struct {
 	question Question
@@ -43,6 +45,10 @@ var rows = map[string]struct {
 	"a dead consumer's event":   {Question{Purpose: ForReplay}, []traits{{hastened(faults.Kill)}, {noEffect}}, "pass 0"},
 	"moved timestamps":          {Question{}, []traits{{moved}, {loses}}, "moved-timestamps fail 1"},
 	"a race beside a doubt":     {cell, []traits{{ghost, locks, loses}, {}}, "real-timer fail 0"},
+
+	"a pass after a step over a lease": {cell, []traits{{stepsOverLease}, {loses}}, "ended-lease fail 1"},
+	"a pass that keeps its leases too": {cell, []traits{{stepsOverLease}, {}}, "ended-lease pass 1"},
+	"a loss after a step over a lease": {cell, []traits{{stepsOverLease, loses}}, "fail 0"},
 
 	"a known loss":            {short, []traits{{loses, wellKnown}}, "fail 0"},
 	"a new loss":              {short, []traits{{loses}}, "short-wait fail 1"},

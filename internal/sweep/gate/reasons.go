@@ -20,6 +20,7 @@ const (
 	MissedOverlap    Reason = "missed-overlap"     // the job has only now learned which request commits an order
 	SharedSetup      Reason = "shared-setup"       // the trial began from another trial's setup, and was no clean pass
 	ServersFailed    Reason = "servers-failed"     // a server or the machine kept the trial from finishing
+	EndedLease       Reason = "ended-lease"        // a step of the clock may have ended a renewed lease, and so have caused the pass
 	RealTimer        Reason = "real-timer"         // a role may have waited for a timer that does not skip
 	MovedTimestamps  Reason = "moved-timestamps"   // a probe that changed the rows may have caused a violation
 	ShortWait        Reason = "short-wait"         // a shortened wait, an early probe or a forced redelivery may have decided
@@ -44,6 +45,7 @@ func rules() []rule {
 		{MissedOverlap, state.repeatOverlap},
 		{SharedSetup, state.repeatWithOwnSetup},
 		{ServersFailed, state.repeatOnWorkingServers},
+		{EndedLease, state.repeatKeepingLeases},
 		{RealTimer, state.repeatBeyondTimer},
 		{MovedTimestamps, state.repeatWithoutMove},
 		{ShortWait, state.repeatWithFullWaits},
@@ -73,6 +75,13 @@ func (s state) repeatOnWorkingServers() (trial.Options, bool) {
 	latest := s.trials[max(0, len(s.trials)-MaxTries):]
 	hasTriesLeft := len(latest) < MaxTries || slices.ContainsFunc(latest, func(t Trial) bool { return t.InfraErr == nil })
 	return s.last.Options, s.last.InfraErr != nil && hasTriesLeft
+}
+
+func (s state) repeatKeepingLeases() (trial.Options, bool) {
+	o := s.last.Options
+	o.KeepsLeases, o.MoveTimeEarly = true, false
+	mayEndLease := func(e history.Event) bool { return e.Clock != nil && e.Clock.MayEndLease }
+	return o, s.last.hasPassed() && slices.ContainsFunc(s.last.History, mayEndLease)
 }
 
 func (s state) repeatBeyondTimer() (trial.Options, bool) {

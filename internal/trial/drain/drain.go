@@ -35,8 +35,8 @@ type Config struct {
 	ShouldSkipWaitBetweenSteps func() bool
 	// Probe carries out the probe that the outlook calls for, and records it.
 	Probe func(context.Context, outlook.Outlook) error
-	// WatchKeys prepares the probes. It is called in each round in which something is missing.
-	WatchKeys func(context.Context) error
+	// ReadLeases prepares the probes. It is called in each round in which something is missing.
+	ReadLeases func(context.Context) error
 	// OnWait is told why an overdue event is still waited for, and for how long at most. The function may be nil.
 	OnWait func(why string, left time.Duration)
 	// OnWork is told what remains of a backlog that shrinks, and how long that will probably take. The function may be nil.

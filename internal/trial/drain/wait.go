@@ -140,7 +140,7 @@ func (d *Drain) pause(ctx context.Context, purpose outlook.Purpose, o outlook.Ou
 	// Each reading of a growing log adds to the history.
 	const readIntervalDuringDuplicates = 250 * time.Millisecond
 	if o.IsAnythingMissing {
-		if _, err := d.Health.Uptime.TryUse(ctx, d.WatchKeys); err != nil {
+		if err := d.ReadLeases(ctx); err != nil {
 			return err
 		}
 	}

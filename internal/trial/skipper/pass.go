@@ -27,7 +27,8 @@ func (s *Skipper) CanElapse(ctx context.Context, d time.Duration) bool {
 // CanProbe is [Skipper.CanElapse] for a time probe.
 func (s *Skipper) CanProbe(ctx context.Context, d time.Duration) bool {
 	return s.canPass(ctx, d, func(room outlook.ClockRoom) bool {
-		return recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.Pace().CanProbeOnClock(d, room) })
+		step := recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().ShortestUsualStep(d) })
+		return s.Leases.BearsSteps(step) && recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.Pace().CanProbeOnClock(d, room) })
 	})
 }
 
@@ -64,26 +65,37 @@ func (s *Skipper) Pass(ctx context.Context, d time.Duration, isOver func() (bool
 	s.turn.Lock()
 	defer s.turn.Unlock()
 	for left := d; left > 0; {
-		step := left
-		if !s.isNeverIdle { // a target that has become busy for good only sees long pauses
-			room := s.awaitRoom(ctx)
-			if s.isNeverIdle = room == 0; !s.isNeverIdle {
-				step = min(step, room)
-			}
-		}
-		usual := s.usualRoom()
-		step = min(step, recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return s.passage.NextStep(f.Pace(), d, usual) }))
+		step := s.awaitNextStep(ctx, left, d)
 		if isOver != nil {
 			if over, err := isOver(); over || err != nil {
 				return err
 			}
 		}
-		if err := s.step(ctx, history.ClockSkip{By: step, IsUncounted: true}); err != nil {
+		if err := s.Leases.Read(ctx); err != nil {
 			return err
 		}
-		left -= step
+		skip := s.Leases.Fit(history.ClockSkip{By: step, IsUncounted: true}, outlook.ShortestStep(d))
+		if err := s.step(ctx, skip); err != nil {
+			return err
+		}
+		left -= skip.By
 	}
 	return nil
+}
+
+// awaitNextStep waits until the target is idle, and returns the next step of a passage.
+func (s *Skipper) awaitNextStep(ctx context.Context, left, total time.Duration) time.Duration {
+	step := left
+	if !s.isNeverIdle { // a target that has become busy for good only sees long pauses
+		room := s.awaitRoom(ctx)
+		if s.isNeverIdle = room == 0; !s.isNeverIdle {
+			step = min(step, room)
+		}
+	}
+	usual := s.usualRoom()
+	return min(step, recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration {
+		return s.passage.NextStep(f.Pace(), total, usual)
+	}))
 }
 
 // duplicateWindow follows how much time has passed on the target's clock since the last event.

@@ -18,6 +18,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/leaseguard"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/trial/uptime"
@@ -38,6 +39,7 @@ type Config struct {
 	Instances *target.Group
 	Recorder  *recorder.Recorder
 	Uptime    *uptime.Servers
+	Leases    *leaseguard.Guard
 }
 
 // Skipper moves the clock of one trial. A nil Skipper never does. It is safe for concurrent use.
@@ -94,6 +96,9 @@ func (s *Skipper) SkipIfIdle(ctx context.Context) (bool, error) {
 	if step == 0 || !s.AreFaultsWaiting() {
 		return false, nil
 	}
+	if err := s.Leases.Read(ctx); err != nil {
+		return false, err
+	}
 	return s.stepIfIdle(ctx, step)
 }
 
@@ -112,10 +117,11 @@ func (s *Skipper) stepIfIdle(ctx context.Context, step time.Duration) (bool, err
 	if step = min(step, s.room().Now); step == 0 || !s.Stack.Clock.CanAdvance(step) {
 		return false, nil
 	}
-	if err := s.step(ctx, history.ClockSkip{By: step}); err != nil {
+	skip := s.Leases.Fit(history.ClockSkip{By: step}, 0)
+	if err := s.step(ctx, skip); err != nil {
 		return true, err
 	}
-	return true, s.awaitIdleAgain(ctx, step)
+	return true, s.awaitIdleAgain(ctx, skip.By)
 }
 
 // SkipWhileBusy takes one step although the target is at work, if the outlook allows that and no other step has come for a
@@ -137,7 +143,11 @@ func (s *Skipper) SkipWhileBusy(ctx context.Context, o outlook.Outlook) error {
 	if s.IsDelayingPublish() || !s.Stack.Clock.CanAdvance(skip.Step) || !s.Stack.Clock.Alert() {
 		return nil
 	}
-	return s.step(ctx, history.ClockSkip{By: skip.Step})
+	least := skip.Step // each of these steps costs seconds
+	if s.Leases.IsStrict {
+		least = 0
+	}
+	return s.step(ctx, s.Leases.Fit(history.ClockSkip{By: skip.Step}, least))
 }
 
 // awaitIdleAgain lets the target do the work that a step has made due, for at most the real time that the step stands for.

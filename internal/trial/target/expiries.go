@@ -12,6 +12,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/lease"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
@@ -43,14 +44,16 @@ type Aging struct {
 	OnlyLeases bool
 	// Spared is the time to live up to which a key stays as it is.
 	Spared time.Duration
-	// Renewals has the keys whose aging is put off.
-	Renewals Renewals
+	// Renewed has the leases that stay as they are.
+	Renewed []lease.Lease
 }
 
 // AgedService holds the timers that a service had before an [Aging].
 type AgedService struct {
 	history.ServiceTimers
 	HasChanged bool
+	// PutOff names the renewed keys that would have grown older.
+	PutOff []lease.Name
 }
 
 // AgeServices ages each side service, and each destination that may hold the target's locks. Only a Redis is asked, because
@@ -114,9 +117,13 @@ func (r redisServer) age(ctx context.Context, a Aging) (aged AgedService) {
 	if !r.isOurs {
 		a.By = 0
 	}
-	keys := a.Renewals.keysByAddr[r.addr]
 	args := redis.Args{expiriesScript, 0, a.LongestLease.Milliseconds(), history.ExpiryPrecision.Seconds(), a.By.Milliseconds(), a.OnlyLeases, r.databaseCount, a.Spared.Milliseconds()}
-	reply, err := redis.Values(callRedis(ctx, r.addr, "EVAL", args.AddFlat(keys.renewed())...))
+	for _, l := range a.Renewed {
+		if l.Addr == r.addr {
+			args = append(args, l.Key)
+		}
+	}
+	reply, err := redis.Values(callRedis(ctx, r.addr, "EVAL", args...))
 	if err != nil {
 		return aged
 	}
@@ -126,7 +133,9 @@ func (r redisServer) age(ctx context.Context, a Aging) (aged AgedService) {
 	if _, err := redis.Scan(reply, &expiries, &aged.HasChanged, &isComplete, &putOff); err != nil {
 		return aged
 	}
-	keys.putOffAging(putOff, a.By)
+	for _, key := range putOff {
+		aged.PutOff = append(aged.PutOff, lease.Name{Addr: r.addr, Key: key})
+	}
 	slices.Sort(expiries)
 	for _, seconds := range expiries {
 		aged.Expiries = append(aged.Expiries, time.Duration(seconds)*time.Second)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gomodule/redigo/redis"
 
+	"github.com/outboxtest/outboxtest/internal/history/lease"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -57,24 +58,20 @@ func TestAKeyThatMayBeAHeartbeatIsSpared(t *testing.T) {
 	wantHoursToLive(t, addr, map[string]int{"heartbeat": 1, "lock": 0})
 }
 
-func TestARenewedLockGrowsOlderOnlyWhenItIsAbandoned(t *testing.T) {
+func TestARenewedLockGrowsOlderOnlyLater(t *testing.T) {
 	g, addr := groupWithRedis(t)
-	probe := Aging{By: 2 * time.Hour, LongestLease: 5 * time.Hour, OnlyLeases: true}
-	for i, commands := range [][]string{
-		{"SET renewed 1 EX 3000", "SET retried 1 EX 3000", "SET left 1 EX 3000", "SET login 1 EX 86000"},
-		{"EXPIRE renewed 3100", "EXPIRE retried 3100", "EXPIRE login 86100"},
-		{"EXPIRE renewed 3200", "EXPIRE login 86200"},
-	} {
-		for _, command := range commands {
-			askRedis(t, addr, command)
-		}
-		g.WatchRenewals(t.Context(), nil, &probe.Renewals, time.Duration(i)*time.Second)
+	askRedis(t, addr, "SET renewed 1 EX 3000", "SET left 1 EX 3000", "SET forever 1")
+	renewed := lease.Name{Addr: addr, Key: "0 renewed"}
+	if got := g.ReadExpiries(t.Context(), nil); len(got) != 2 || got[renewed].Left.Round(time.Hour) != time.Hour {
+		t.Errorf("the expiries are %v", got)
 	}
-	g.AgeServices(t.Context(), nil, probe)
-	g.WatchRenewals(t.Context(), nil, &probe.Renewals, longestRenewalPause)
-	wantHoursToLive(t, addr, map[string]int{"renewed": 1, "retried": 0, "left": 0})
-	g.WatchRenewals(t.Context(), nil, &probe.Renewals, 2*longestRenewalPause)
-	wantHoursToLive(t, addr, map[string]int{"renewed": 0, "login": 24})
+	probe := Aging{By: 2 * time.Hour, LongestLease: 5 * time.Hour, OnlyLeases: true, Renewed: []lease.Lease{{Name: renewed}}}
+	if got := g.AgeServices(t.Context(), nil, probe)[0].PutOff; !slices.Equal(got, []lease.Name{renewed}) {
+		t.Errorf("the aging of %v was put off", got)
+	}
+	wantHoursToLive(t, addr, map[string]int{"renewed": 1, "left": 0})
+	AgeKey(t.Context(), renewed, probe.By)
+	wantHoursToLive(t, addr, map[string]int{"renewed": 0})
 }
 
 func TestPendingEntriesGrowOlderAndKeepTheirOwner(t *testing.T) {

@@ -3,111 +3,48 @@ package target
 import (
 	"context"
 	_ "embed"
-	"slices"
+	"strings"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
 
+	"github.com/outboxtest/outboxtest/internal/history/lease"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 )
 
-// Real time never ends a lock that its holder keeps renewing, so a probe must not end it either. Its aging is only put off, because the
-// holder may yet abandon it.
+//go:embed keys.lua
+var keysScript string
 
-const (
-	// minRenewals tells a renewal from a retry that has set the key once more.
-	minRenewals = 2
-	// longestRenewalPause is the time without a renewal after which a key counts as abandoned.
-	longestRenewalPause = 15 * time.Second
-	maxWatchedKeys      = 1000
-)
-
-//go:embed renewals.lua
-var renewalsScript string
-
-// Renewals follows the expiries of the keys in each Redis. The zero value has seen none.
-type Renewals struct{ keysByAddr map[string]watchedKeys }
-
-// watchedKeys has names such as "0 lock", which begin with the number of the database.
-type watchedKeys map[string]watchedKey
-
-type watchedKey struct {
-	// expiresAt is in milliseconds on the server's clock.
-	expiresAt    int64
-	renewalCount int
-	renewedAt    time.Duration
-	putOffAging  time.Duration
-}
-
-// WatchRenewals reads the expiries at a time of the trial, and makes up for the aging of the keys that have been abandoned.
-func (g *Group) WatchRenewals(ctx context.Context, destinations []broker.Broker, r *Renewals, now time.Duration) {
-	if r.keysByAddr == nil {
-		r.keysByAddr = map[string]watchedKeys{}
-	}
+// ReadExpiries returns the expiries of the keys in each Redis that the harness has started. A key's name begins with the number of its
+// database, as in "0 lock". A server that refuses the script has none.
+func (g *Group) ReadExpiries(ctx context.Context, destinations []broker.Broker) map[lease.Name]lease.Time {
+	expiries := map[lease.Name]lease.Time{}
 	for _, server := range g.possibleLockServers(ctx, destinations) {
-		if !server.isOurs {
-			continue
+		if server.isOurs {
+			server.addExpiries(ctx, expiries)
 		}
-		keys := r.keysByAddr[server.addr]
-		args := slices.Concat([]any{renewalsScript, 0, server.databaseCount, maxWatchedKeys}, keys.takeAbandoned(now))
-		if expiries, err := redis.Int64Map(callRedis(ctx, server.addr, "EVAL", args...)); err == nil {
-			r.keysByAddr[server.addr] = keys.after(expiries, now)
-		}
+	}
+	return expiries
+}
+
+func (r redisServer) addExpiries(ctx context.Context, expiries map[lease.Name]lease.Time) {
+	const maxKeys = 1000
+	reply, err := redis.Values(callRedis(ctx, r.addr, "EVAL", keysScript, 0, r.databaseCount, maxKeys))
+	if err != nil || len(reply) != 2 {
+		return
+	}
+	now, _ := redis.Int64(reply[0], nil) // the script returns these types
+	leftByKey, _ := redis.Int64Map(reply[1], nil)
+	for key, left := range leftByKey {
+		expiries[lease.Name{Addr: r.addr, Key: key}] = lease.Time{Value: time.UnixMilli(now + left), Left: time.Duration(left) * time.Millisecond}
 	}
 }
 
-// HasPutOffAging reports whether a key has yet to grow older.
-func (r *Renewals) HasPutOffAging() bool {
-	for _, keys := range r.keysByAddr {
-		for _, k := range keys {
-			if k.putOffAging > 0 {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-func (keys watchedKeys) after(expiries map[string]int64, now time.Duration) watchedKeys {
-	const readingError = 100 // milliseconds between the script's TIME and PTTL
-	next := watchedKeys{}
-	for name, expiresAt := range expiries {
-		k, isKnown := keys[name]
-		if isKnown && expiresAt > k.expiresAt+readingError {
-			k.renewalCount, k.renewedAt = k.renewalCount+1, now
-		}
-		k.expiresAt = expiresAt
-		next[name] = k
-	}
-	return next
-}
-
-// takeAbandoned returns each such key's name, followed by the milliseconds that it is behind.
-func (keys watchedKeys) takeAbandoned(now time.Duration) (args []any) {
-	for name, k := range keys {
-		if now-k.renewedAt <= longestRenewalPause {
-			continue
-		}
-		if keys[name] = (watchedKey{expiresAt: k.expiresAt}); k.putOffAging > 0 {
-			args = append(args, name, k.putOffAging.Milliseconds())
-		}
-	}
-	return args
-}
-
-func (keys watchedKeys) renewed() (names []string) {
-	for name, k := range keys {
-		if k.renewalCount >= minRenewals {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-func (keys watchedKeys) putOffAging(names []string, by time.Duration) {
-	for _, name := range names {
-		k := keys[name]
-		k.putOffAging += by
-		keys[name] = k
-	}
+// AgeKey makes one key of [Group.ReadExpiries] older.
+func AgeKey(ctx context.Context, name lease.Name, by time.Duration) {
+	const script = `redis.call('SELECT', ARGV[1])
+local left = redis.call('PTTL', ARGV[2])
+if left > 0 then redis.call('PEXPIRE', ARGV[2], string.format('%.0f', math.max(1, left - ARGV[3]))) end`
+	database, key, _ := strings.Cut(name.Key, " ")
+	_, _ = callRedis(ctx, name.Addr, "EVAL", script, 0, database, key, by.Milliseconds()) // the trial reports a service that has ended
 }

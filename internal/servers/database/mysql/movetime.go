@@ -84,7 +84,7 @@ func (d *Database) moveTables(ctx context.Context, m mover) (moves []database.Ta
 		d.log.ignoreSession(id)
 	}
 	for _, t := range tables {
-		if !slices.ContainsFunc(t.columns, column.canMove) || m.shift.Skip != nil && m.shift.Skip(t.name) {
+		if !slices.ContainsFunc(t.columns, column.canMove) || m.shift.Skips(t.name) {
 			continue
 		}
 		move, err := m.moveTable(ctx, t, obstacleOf(t.name))
@@ -179,7 +179,7 @@ func (m mover) readRows(ctx context.Context, t table, locking string) (list []ti
 	hasKey := len(t.key()) > 0
 	err = forEachRow(ctx, m.tx, query, func(r *rows) {
 		row, isLive := m.clocks.describeRow(columns, r.raw, m.shift.By, liveSince)
-		if isLive || len(row.movedColumns) == 0 {
+		if isLive || len(row.movedColumns) == 0 || m.isLeased(t, columns, r.raw) != m.shift.OnlyLeased {
 			return
 		}
 		var conditions []string
@@ -192,6 +192,17 @@ func (m mover) readRows(ctx context.Context, t table, locking string) (list []ti
 		list = append(list, row)
 	})
 	return list, err
+}
+
+func (m mover) isLeased(t table, columns []column, values [][]byte) bool {
+	for i, col := range columns {
+		for _, l := range m.shift.LeasesIn(t.name, col.name) {
+			if at, _ := m.clocks.timeIn(col, string(values[i]), m.clocks.now()); !at.Before(l.From) && !at.After(l.Until) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // update moves the rows, and returns the columns in which a value has moved.

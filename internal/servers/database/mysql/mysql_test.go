@@ -336,6 +336,13 @@ func testMoveTime(t *testing.T, s *Server) {
 		t.Errorf("the move gives %+v", moved)
 	}
 	wantLines(t, append(describeCommits(t, db), valueOf(t, db, agesSQL)), "2 2 0 5 9999")
+	shift.Leased = []database.LeasedRows{{Table: "jobs", Column: "due", From: begin.Add(-2 * time.Hour), Until: begin}}
+	for _, ages := range []string{"2 2 0 5 9999", "4 4 0 5 9999"} {
+		_, err = db.MoveTimeBack(t.Context(), shift)
+		must(t, err)
+		wantLines(t, []string{valueOf(t, db, agesSQL)}, ages)
+		shift.OnlyLeased = true
+	}
 }
 
 func testPassTime(t *testing.T, s *Server) {

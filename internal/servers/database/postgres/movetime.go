@@ -116,7 +116,7 @@ func (d *Database) moveTables(ctx context.Context, shift database.TimeShift, loc
 	// No row of a dump holds an event of the trial back, and moving them all would take seconds.
 	inLargeTable := map[bool]string{true: d.server.notFromBaseSQL(), false: "true"}[locks == nil]
 	for _, table := range tables {
-		if shift.Skip != nil && shift.Skip(table.Name) {
+		if shift.Skips(table.Name) {
 			continue
 		}
 		move, err := moveTable(ctx, tx, table, newTimeStatements(table, clocks, shift, inLargeTable))

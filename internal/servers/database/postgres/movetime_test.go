@@ -25,6 +25,7 @@ func TestMoveTimeBack(t *testing.T) {
 		"fixed values":    testFixedValues,
 		"zones":           testZonelessTimes,
 		"live rows":       testLiveRows,
+		"leased rows":     testLeasedRows,
 		"triggers":        testSilentTriggers,
 		"ordinary login":  testOrdinaryLogin,
 		"slots":           testSlotsSeeNoMove,
@@ -149,6 +150,16 @@ func testLiveRows(t *testing.T, db *Database) {
 	wantFuture(t, moved, 4*time.Minute, "workers.expires")
 	wantTrue(t, db, "bool_and((expires > now()) = (name = 'living')) FROM workers")
 	moveTime(t, db, database.TimeShift{}, "outbox.tried", "rounded.down", "rounded.up", "workers.expires", "workers.seen")
+}
+
+func testLeasedRows(t *testing.T, db *Database) {
+	write(t, db, `CREATE TABLE jobs (holder text, until timestamptz); INSERT INTO jobs VALUES ('living', now() + '5 min'), ('dead', now() + '1 min');
+		CREATE TABLE other (until timestamptz); INSERT INTO other VALUES (now() + '5 min')`)
+	leased := []database.LeasedRows{{Table: "jobs", Column: "until", From: time.Now().Add(3 * time.Minute), Until: time.Now().Add(time.Hour)}}
+	moveTime(t, db, database.TimeShift{Leased: leased}, "jobs.until", "other.until")
+	wantTrue(t, db, "bool_and((until > now()) = (holder = 'living')) FROM jobs")
+	moveTime(t, db, database.TimeShift{Leased: leased, OnlyLeased: true}, "jobs.until")
+	wantTrue(t, db, "max(until) - min(until) = '4 min' FROM jobs")
 }
 
 // reactingTables has a table for each way in which the target can react to an update. A reaction inserts an order.

@@ -86,6 +86,7 @@ func newTimeStatements(table timedTable, c clocks, shift database.TimeShift, inL
 	if !shift.LiveSince.IsZero() && (shift.HoldsEvents == nil || !shift.HoldsEvents(table.Name)) {
 		condition += fmt.Sprintf(" AND (%s) IS NOT TRUE", strings.Join(live, " OR "))
 	}
+	condition += fmt.Sprintf(" AND %s = %t", c.isLeasedSQL(table, shift), shift.OnlyLeased)
 	if table.EstimatedRows > database.ManyRows {
 		condition = inLargeTable + " AND " + condition
 	}
@@ -141,6 +142,17 @@ func (c clocks) assignmentSQL(column timedColumn, by time.Duration) string {
 		moved = c.byUnitSQL(value, func(unit time.Duration) string { return fmt.Sprintf("%s - %d", value, int64(by/unit)) })
 	}
 	return fmt.Sprintf("%s = coalesce(%s, %s)", column.quotedName(), moved, value)
+}
+
+// isLeasedSQL returns a condition for the rows of [database.TimeShift.Leased]. It is never NULL.
+func (c clocks) isLeasedSQL(table timedTable, shift database.TimeShift) string {
+	spans := []string{"false"}
+	for _, column := range table.Columns {
+		for _, l := range shift.LeasesIn(table.Name, column.Name) {
+			spans = append(spans, fmt.Sprintf("%s BETWEEN %f AND %f", c.secondsSQL(column), float64(l.From.UnixMicro())/1e6, float64(l.Until.UnixMicro())/1e6))
+		}
+	}
+	return fmt.Sprintf("coalesce(%s, false)", strings.Join(spans, " OR "))
 }
 
 // isLiveSQL returns a condition that holds if the column's time is between since and the present, by the clock of the
