@@ -27,7 +27,7 @@ const (
 )
 
 const (
-	// LaterMost is the maximum delay of a kill, see [Fault.Later].
+	// LaterMost is the maximum delay of a kill or a stop, see [Fault.Later].
 	LaterMost = time.Minute
 	// ForMost is the maximum value of [Fault.For], except for a cut: see [MaxCut].
 	ForMost = time.Minute
@@ -53,6 +53,9 @@ type Fault struct {
 	Then Then `json:"then,omitzero"`
 	// Later is the time to wait before a kill, at most [LaterMost]. During the wait, the proxy holds back the
 	// request that At names, so the instance sees a slow server. That request never reaches the server.
+	//
+	// Before a stop, the instance works on from its point. The proxies hold back its writes, publishes and
+	// acknowledgements, so that the signal finds its job unfinished.
 	Later time.Duration `json:"later,omitempty"`
 	// For is the duration of a pause or a cut, at most [ForMost] or [MaxCut]. During a cut, the proxy closes every new
 	// connection, which simulates a server outage.
@@ -98,6 +101,15 @@ func (f Fault) Keeps() bool {
 	// A stop fault holds the message back, so that the instance receives SIGTERM in the middle of a call.
 	stopsAtWork := f.Do == Stop && f.On.Role == "" && f.At != nil && f.At.Moment != After
 	return f.Do == Hold || f.Later > 0 || stopsAtWork
+}
+
+// mayComeLater reports whether the fault's kind and point allow [Fault.Later].
+func (f Fault) mayComeLater() bool {
+	if f.At == nil || f.On.Role != "" {
+		return false
+	}
+	moment, hasDelay := map[Kind]Moment{Kill: Before, Stop: After}[f.Do]
+	return hasDelay && f.At.Moment == moment
 }
 
 // Target returns the link that the fault acts on. Its Server is empty when the fault names only an instance.
@@ -199,8 +211,8 @@ func (f Fault) Validate() error {
 	}
 	switch {
 	case f.Later == 0:
-	case f.Do != Kill || f.On.Role != "" || f.At == nil || f.At.Moment != Before:
-		bad("later belongs to the kill of an instance at its own point, with the moment before")
+	case !f.mayComeLater():
+		bad("later belongs to the kill of an instance at its own point, with the moment before, or to its stop, with the moment after")
 	case f.Later < 0 || f.Later > LaterMost:
 		bad("later: %v is not between 0s and %v", f.Later, LaterMost)
 	}

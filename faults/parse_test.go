@@ -20,6 +20,7 @@ var oneOfEach = []string{
 	`cut at consumer.0/broker "deliver" #1 before`,
 	`hang at relay.0/postgres "select outbox" #1 after`,
 	`kill at relay.0/broker "publish" #2 before, later by 5.5s`,
+	`stop at relay.0/postgres "commit" #2 after, later by 250ms`,
 	`kill at relay.0/broker "publish" #2 before, dropping relay.0/postgres "commit" #1, later by 5.5s, restart when backends are gone`,
 	`hold at relay.1/postgres "update outbox" #1 before until relay.0/postgres "select outbox" #1 after`,
 	`kill at relay.0/postgres "commit" #1 unanswered, dropping relay.0/broker "publish" #1 and relay.0/broker "ack" #2, restart when backends are gone`,

@@ -107,6 +107,7 @@ func TestFaultsThatDoNotApplyAreRefused(t *testing.T) {
 		"for belongs to cut":           {At: before, Do: Hang, For: time.Second},
 		"for: -1s is not between":      {At: before, Do: Cut, For: -time.Second},
 		"later belongs to the kill":    {At: before, Do: Cut, Later: time.Second},
+		"with the moment after":        {At: before, Do: Stop, Later: time.Second},
 		"not between 0s":               {At: before, Do: Kill, Later: LaterMost + 1},
 		"until belongs to hold":        {At: before, Do: Kill, Until: before},
 		"then.restart belongs to":      {At: before, Do: Cut, Then: Then{Restart: Never}},

@@ -47,7 +47,7 @@ const (
 type Options struct {
 	// Quick replaces the whole sweep with a small fixed plan, which is meant for every pull request. The result
 	// says what the plan left to the whole sweep. The plan chooses its own orders, points and second faults, so
-	// Quick cannot be combined with Orders, Points or [DepthPairs]. Faults may list only kill, cut and refuse.
+	// Quick cannot be combined with Orders, Points or [DepthPairs]. Faults may list only kill, cut, refuse and stop.
 	Quick bool
 	// Incidents replaces the sweep with stories from production, such as a failover or a backlog (docs/guides/incidents.md).
 	// Each story has its own orders and faults, so Incidents cannot be combined with the options that choose cells or
@@ -169,7 +169,7 @@ func (o Options) withDefaults() (Options, error) {
 	case o.Quick && (cmp.Or(o.Orders, defaultOrders) != defaultOrders || o.Points != "" || o.Depth == DepthPairs):
 		return o, sweep.InputErrorf("--quick is a fixed plan, which --orders, --points and --depth 2 would change: leave these out, or leave out --quick")
 	case o.Quick && slices.ContainsFunc(o.Faults, func(k faults.Kind) bool { return !slices.Contains(plan.QuickFaults(), k) }):
-		return o, sweep.InputErrorf("--quick injects only kill, cut and refuse, and --faults asks for more: leave one of them out")
+		return o, sweep.InputErrorf("--quick injects only kill, cut, refuse and stop, and --faults asks for more: leave one of them out")
 	case !o.Incidents && (o.IncidentsFrom != "" || len(o.OnlyIncidents) > 0):
 		return o, sweep.InputErrorf("IncidentsFrom and OnlyIncidents choose among incidents: set Incidents too, or leave them out")
 	case o.Incidents && o.choosesCellsOrExplores():

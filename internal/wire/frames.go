@@ -111,6 +111,7 @@ func (h *connDirection) fireFaultsForFrame(w *queuedFrame) {
 		w.numberedEvents = append(w.numberedEvents, m)
 		fires = append(fires, hits...)
 		w.holdingFaults = append(append(w.holdingFaults, holders...), c.holdersOfMessage(&m)...)
+		w.holdingFaults = append(w.holdingFaults, c.delayedStopsHolding(&m)...)
 	}
 	if c.isBlocked() || w.isHeldByFault() {
 		w.wasReportedAsHeld = true

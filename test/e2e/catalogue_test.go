@@ -57,6 +57,7 @@ func pairSetups() map[string]pairSetup {
 		"pause":                  {violates: properties.AppliedOnce, vary: withTwoLeasingConsumers, points: `insert effects" #1 before`},
 		"pause-one-relay":        {violates: properties.PerCustomerOrder, vary: withTwoOrderedRelays, points: `relay.*/broker "publish" #1 before`},
 		"stop":                   {points: `"publish" #1 before`},
+		"stop-at-work":           {role: faults.Relay},
 		"silence":                {violates: properties.SurvivesSilentConnections, points: `relay.0/postgres "update outbox"`},
 	}
 }

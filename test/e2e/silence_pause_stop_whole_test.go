@@ -15,7 +15,7 @@ import (
 func withTimeForARetry(target *targets.Target) { target.Drain.Seconds = 1 }
 
 // Silence, pause and stop each have a cell that fails a mutant and passes its twin. Only that fault finds the bug:
-// the mutant passes a kill at the same point, and a quick run, which has none of the three.
+// the mutant passes a kill at the same point, and a quick run has no silence and no pause.
 func TestSilencePauseAndStopFindTheirMutants(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -50,6 +50,8 @@ func TestSilencePauseAndStopFindTheirMutants(t *testing.T) {
 					cell.Scenario.Faults = []faults.Fault{{At: cell.Fault.At, Do: faults.Kill}}
 					v, err = r.try(t.Context(), 0, cell.Scenario)
 					wantViolated(t, v, err)
+				}
+				if want != nil && c.property != properties.PerCustomerOrder && c.do != faults.Stop {
 					wantQuickRunPasses(t, r.session, target)
 				}
 			})

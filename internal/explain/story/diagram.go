@@ -189,13 +189,15 @@ func (d diagram) processActions() (list []action) {
 			if endsProcess(e.Fault) {
 				endedByFault[history.InstanceOf(e.Fault.On)] = true
 			}
-			if delay := parseFault(e.Fault).Later; delay > 0 {
+			planned, what := parseFault(e.Fault), describeFault(e.Fault, d.trace.view)
+			if planned.Do == faults.Stop {
+				what = "was told to stop"
+			} else if planned.Later > 0 {
 				add(e.Fault.On, "was kept waiting", Fault, true)
-				add(e.Fault.On, "was killed", Fault, true)
-				list[len(list)-1].At += delay
-				continue
+				what = "was killed"
 			}
-			add(e.Fault.On, describeFault(e.Fault, d.trace.view), Fault, true)
+			add(e.Fault.On, what, Fault, true)
+			list[len(list)-1].At += planned.Later
 		case e.Answer != nil && e.Answer.Order == d.trace.order && d.trace.property == properties.OKMeansCommitted && d.trace.view.Call(d.trace.order) != nil:
 			add(d.trace.view.Call(d.trace.order).Call.Instance, "answered ok for "+d.trace.order, "", true)
 		case p == nil:

@@ -46,6 +46,9 @@ func describeFault(f *history.Fault, v *history.View) string {
 	case faults.Pause:
 		return "was paused"
 	case faults.Stop:
+		if plan.Later > 0 {
+			return fmt.Sprintf("began a job, and was told to stop %v later", plan.Later)
+		}
 		return "was told to stop"
 	case faults.Refuse:
 		text := "had a request refused by " + server

@@ -40,6 +40,8 @@ const (
 	// EventInProgress is each point at which a role has started to process an event and has not finished. These points
 	// are just before and just after the first publish, and before each kind of write by a consumer.
 	EventInProgress Anchor = "event-in-hand"
+	// JobAtWork is the moment after each claim or delivery on the path of an event.
+	JobAtWork Anchor = "job-at-work"
 	// EachCall has one point for each kind of request that a role sends for an order. The fault fires after the
 	// server has processed the request.
 	EachCall Anchor = "each-call"
@@ -109,8 +111,9 @@ func (l *anchorLocator) findSitesWithOneConsumer(a Anchor) []anchorSite {
 		return l.eachCallSites()
 	case UnmarkedEffect:
 		return l.unmarkedEffectSites()
+	default:
+		return nil
 	}
-	return nil
 }
 
 // siteBefore returns the site just before an exchange. The site names the instance that made the exchange.

@@ -17,6 +17,8 @@ const (
 	longerThanCommonTimeout = 5500 * time.Millisecond
 	// slowEffectDelay is how long one effect is delayed, so that the consumer can finish other messages first.
 	slowEffectDelay = 1500 * time.Millisecond
+	// jobStartTime is how long a job may work before SIGTERM comes. It has usually loaded its data and begun its long part by then.
+	jobStartTime = 250 * time.Millisecond
 	// takeoverTime is how long a pause continues after the paused instance's lease has expired. Another instance
 	// takes over the work in this time.
 	takeoverTime = 2 * time.Second
@@ -189,6 +191,12 @@ func Catalogue() []Row {
 			{Run: RunStepwise, FaultKind: faults.Stop, OnlyIf: Streaming},
 		},
 		Mutant: "relay-marks-when-it-is-stopped", Twin: "relay-rolls-back-when-it-is-stopped",
+	}, {
+		Name:   "stop-at-work",
+		Reason: "A deploy interrupts a job after its claim. The worker may take that for the job's own failure, and end the job for good.",
+		Anchor: JobAtWork,
+		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Stop, Delay: jobStartTime}},
+		Mutant: "worker-fails-an-interrupted-job", Twin: "worker-returns-an-interrupted-job",
 	}, {
 		Name:   "silence",
 		Reason: "Any call may lack a timeout. A client without one waits for ever on a connection that carries nothing.",

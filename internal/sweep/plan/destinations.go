@@ -32,6 +32,9 @@ func (l *anchorLocator) atEachDestination() (locators []*anchorLocator) {
 // findSites returns the places that match an anchor, in the order in which they occur in the run. Those on the links to
 // further destinations come last.
 func (l *anchorLocator) findSites(a Anchor) []anchorSite {
+	if a == JobAtWork { // the path has the hops of all destinations and consumers
+		return l.jobAtWorkSites()
+	}
 	locators := l.atEachDestination()
 	sites := locators[0].forEachConsumer(func(l *anchorLocator) []anchorSite { return l.findSitesWithOneConsumer(a) })
 	for _, further := range locators[1:] {

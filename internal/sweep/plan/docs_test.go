@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
@@ -70,7 +71,8 @@ func describe(in plan.Injection) string {
 	add(in.Duration > 0, " for %v", in.Duration)
 	add(in.Lasts != "", " for %v", in.Lasts)
 	add(in.AddsLeaseTime, " plus the lease")
-	add(in.Delay > 0, " after the message has been delayed for %v", in.Delay)
+	add(in.Delay > 0 && in.FaultKind != faults.Stop, " after the message has been delayed for %v", in.Delay)
+	add(in.Delay > 0 && in.FaultKind == faults.Stop, " after %v of work", in.Delay)
 	add(in.AddsAutoCommitInterval, " plus the auto-commit interval")
 	add(in.Restart != "", ", restart %s", in.Restart)
 	add(in.FiresWhileIdle, " of the same link at rest")

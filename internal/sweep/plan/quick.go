@@ -22,7 +22,9 @@ const (
 )
 
 // QuickFaults returns the kinds of fault that the quick plan has.
-func QuickFaults() []faults.Kind { return []faults.Kind{faults.Kill, faults.Cut, faults.Refuse} }
+func QuickFaults() []faults.Kind {
+	return []faults.Kind{faults.Kill, faults.Cut, faults.Refuse, faults.Stop}
+}
 
 // quickPlan returns the quick plan's cells for one run. The argument whole is the whole sweep's plan for that run.
 func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
@@ -34,6 +36,7 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 		}
 		d.addQuickCutAtSubscription()
 		d.addQuickCellsOfEachOrder()
+		d.addQuickStopsAtWork()
 		d.addRefusals(refusalChooser{run, o}.forQuickPlan()...)
 	case RunBatch:
 		// In the middle of a batch, one event is out before the fault, and one more is waiting.

@@ -194,6 +194,9 @@ func (n *Nemesis) pauseProcess(ctx context.Context, f wire.FiredFault, in *targe
 // stopAndRestart sends SIGTERM to the process, or its stop signal to a container. When the process has exited or
 // stopTimeout has expired, the instance is killed and restarted as in a kill fault.
 func (n *Nemesis) stopAndRestart(ctx context.Context, f wire.FiredFault, in *target.Instance) {
+	if f.Fault.Later > 0 && n.sleep(ctx, f.Fault.Later) != nil {
+		return
+	}
 	p, exited := in.Process(true)
 	if p != nil {
 		if err := target.RequestStop(p); err != nil {
