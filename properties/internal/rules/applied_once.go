@@ -24,7 +24,7 @@ func appliedOnce() Rule {
 			"consumer and no probe brings it. Otherwise it is stuck, unless a probe brings it. If an order has more event ids than " +
 			"without faults, and these events have the same content, then an event was published again under a new id. No consumer can detect such a " +
 			"duplicate. If events of different orders share an id, although other ids tell a customer's orders apart, a consumer skips one event as " +
-			"a duplicate of the other. An event that never reached the log belongs to no-lost-event. If the events end at their destination, " +
+			"a duplicate of the other. An event that never reached the log belongs to no-lost-event, and a ghost needs no effect. If the events end at their destination, " +
 			"such as an HTTP endpoint, and the manifest has no consumer, only the ids are judged. If the manifest has state queries, " +
 			"they must return the same rows in the end, after the same wait and the same probes. Without a broker, no handler may leave two effects for one order. " +
 			"A consumer's call or mail is due at least once. No effect is due for an event that the consumer has parked, after a fault, in a queue of limits.dead-letters. " +
@@ -124,7 +124,7 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 	switch {
 	case n == 1, n == 0 && (wasReleasedTooLate(a.facts, a.event) || !a.facts.Trial.Applies(a.consumer, a.event.Type)):
 		return
-	case a.facts.Parking.Accepts(a.deadLetterQueues()...):
+	case a.facts.Parking.Accepts(a.deadLetterQueues()...), n == 0 && isGhost(a.facts, a.event):
 		return
 	case n > 1:
 		if reverted := a.final().Reverted; reverted != "" {

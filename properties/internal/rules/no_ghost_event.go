@@ -40,48 +40,71 @@ func judgeGhostEvents(f *facts.Facts) (r Finding) {
 		}
 	}
 	r.addUnknownReason(f.Log.WhyUnreadable())
+	uncommitted := uncommittedTypesByOrder(f)
+	for _, order := range f.Orders.All {
+		r.judgeGhostsOf(f, order, uncommitted[order])
+	}
+	return r
+}
+
+func uncommittedTypesByOrder(f *facts.Facts) map[string][]string {
 	uncommitted := map[string][]string{}
 	for _, row := range f.History.LatestReading(history.LedgerCommitted).Committed {
 		if row.Uncommitted != "" {
 			uncommitted[row.Order] = history.SplitTypes(row.Uncommitted)
 		}
 	}
-	for _, order := range f.Orders.All {
-		if f.Orders.IsCommitted(order) {
-			r.judgeUncommittedPart(f, order, uncommitted[order])
-			continue
-		}
-		if f.History.ChangesOrder(order) {
-			r.judgeUncommittedOperation(f, order)
-			continue
-		}
-		if len(f.Log.EntriesByOrder[order]) == 0 {
-			r.judgeRefusedGhost(f, order)
-			continue
-		}
-		switch why, rowDeleted := whyNotGhost(f, order); {
-		case f.History.IsUndone(order):
-			summary := f.Noun.LogHolds() + " an event of " + order + ", which a failover took away"
-			r.addViolation(Violation{Summary: summary, Order: order, EventID: f.Log.EntriesByOrder[order][0].EventID}, func() []string {
-				return evidence.Lines(f, order, "", []string{
-					"the old primary had committed " + order + ", and the standby lacked it when it was promoted",
-					evidence.LogPositionNote("an event of "+order, f.Log.EntriesByOrder[order][0]),
-				})
-			})
-		case rowDeleted:
-		case why != "":
-			r.addUnknownReason(fmt.Sprintf("%s an event of %s and the committed query never found that order, but %s", f.Noun.LogHolds(), order, why))
-		default:
-			summary := f.Noun.LogHolds() + " an event of " + order + ", which never committed"
-			if f.History.Call(order).Call.Op == history.OpAbort {
-				summary = f.Noun.LogHolds() + " an event of " + order + ", which the business rolled back"
-			}
-			r.addViolation(Violation{Summary: summary, Order: order, EventID: f.Log.EntriesByOrder[order][0].EventID}, func() []string {
-				return evidence.Lines(f, order, "", ghostNotes(f, order))
-			})
-		}
+	return uncommitted
+}
+
+func (r *Finding) judgeGhostsOf(f *facts.Facts, order string, uncommittedTypes []string) {
+	switch {
+	case f.Orders.IsCommitted(order):
+		r.judgeUncommittedPart(f, order, uncommittedTypes)
+	case f.History.ChangesOrder(order):
+		r.judgeUncommittedOperation(f, order)
+	case len(f.Log.EntriesByOrder[order]) == 0:
+		r.judgeRefusedGhost(f, order)
+	default:
+		r.judgeUncommittedOrder(f, order)
 	}
-	return r
+}
+
+// judgeUncommittedOrder judges an order that has an event and no row.
+func (r *Finding) judgeUncommittedOrder(f *facts.Facts, order string) {
+	switch why, rowDeleted := whyNotGhost(f, order); {
+	case f.History.IsUndone(order):
+		summary := f.Noun.LogHolds() + " an event of " + order + ", which a failover took away"
+		r.addViolation(Violation{Summary: summary, Order: order, EventID: f.Log.EntriesByOrder[order][0].EventID}, func() []string {
+			return evidence.Lines(f, order, "", []string{
+				"the old primary had committed " + order + ", and the standby lacked it when it was promoted",
+				evidence.LogPositionNote("an event of "+order, f.Log.EntriesByOrder[order][0]),
+			})
+		})
+	case rowDeleted:
+	case why != "":
+		r.addUnknownReason(fmt.Sprintf("%s an event of %s and the committed query never found that order, but %s", f.Noun.LogHolds(), order, why))
+	default:
+		summary := f.Noun.LogHolds() + " an event of " + order + ", which never committed"
+		if f.History.Call(order).Call.Op == history.OpAbort {
+			summary = f.Noun.LogHolds() + " an event of " + order + ", which the business rolled back"
+		}
+		r.addViolation(Violation{Summary: summary, Order: order, EventID: f.Log.EntriesByOrder[order][0].EventID}, func() []string {
+			return evidence.Lines(f, order, "", ghostNotes(f, order))
+		})
+	}
+}
+
+// isGhost reports whether [NoGhostEvent] objects to the event. A consumer is right not to apply it.
+func isGhost(f *facts.Facts, event facts.LoggedEvent) bool {
+	if f.History.Call(event.OrderToken) == nil || f.Orders.IsCommitted(event.OrderToken) && f.Trial.Route == "" {
+		return false
+	}
+	var r Finding
+	r.judgeGhostsOf(f, event.OrderToken, uncommittedTypesByOrder(f)[event.OrderToken])
+	return slices.ContainsFunc(r.Violations, func(v Violation) bool {
+		return !f.Orders.IsCommitted(v.Order) || slices.ContainsFunc(f.Log.EntriesWithID(v.EventID), func(e facts.LogEntry) bool { return e.Type == event.Type })
+	})
 }
 
 // judgeUncommittedPart judges a request that has made only some of its commits. It has a ghost if it has more events of a type than
