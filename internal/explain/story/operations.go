@@ -25,6 +25,8 @@ func (c operationChecks) rulesFirst() []causeRule {
 		{properties.OneEventPerChange, c.lostRace, uncheckedRace},
 		{properties.OneEventPerChange, always, Cause{"event-for-a-retry", "A request that finds its work done writes the event again, with a new id.",
 			"Write the event only if the request has changed the order, or derive its id from the order and the change."}},
+		{properties.EveryChangeHasEvent, c.summaryHas("was dropped after"), Cause{"event-taken-back", "A later request changes the order before its event is out, and the publisher then drops the event.",
+			"Nothing is wrong if that request cancels the work. If a consumer needs the event all the same, publish the row as it was written."}},
 		{properties.EveryChangeHasEvent, always, Cause{"change-without-event", "The operation commits a change, and writes no outbox row.",
 			"Write the outbox row in the operation's transaction. If the operation needs no event, write events: [] under it in the manifest."}},
 		{properties.NoLostEvent, c.wasDeletedWithOrder, Cause{"deleted-with-order", "An operation on the order deletes the outbox row, whose event is not out yet.",

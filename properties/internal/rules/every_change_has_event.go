@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/properties/internal/evidence"
@@ -12,7 +13,8 @@ func everyChangeHasEvent() Rule {
 		Name: EveryChangeHasEvent,
 		Description: "An operation that commits has an event. The rule applies without any fault, to the operations whose events the manifest " +
 			"does not list. If the manifest lists them, a missing one belongs to no-lost-event, and an empty list says that the operation has " +
-			"no event by design. The violation is a warning, unless the manifest claims the property.",
+			"no event by design. An event that the publisher drops after a later operation on its order, such as a cancellation, violates this rule " +
+			"too, with or without a fault. The violation is a warning, unless the manifest claims the property.",
 		MayNotApply: true,
 		Warns:       true,
 
@@ -35,6 +37,25 @@ func judgeChangesWithoutEvent(f *facts.Facts) (r Finding) {
 			})
 		}
 	}
+	r.judgeEventsTakenBack(f)
 	r.NotApplicable = len(r.Violations) == 0 && (!isAnyChecked || !slices.Contains(f.Trial.Claims, EveryChangeHasEvent))
 	return r
+}
+
+// judgeEventsTakenBack reports one dropped event for each operation.
+func (r *Finding) judgeEventsTakenBack(f *facts.Facts) {
+	isReported := map[string]bool{}
+	for _, call := range f.History.Calls {
+		token, operation := call.Call.Order, call.Call.Operation
+		if operation == nil || isReported[operation.Name] || len(f.Operations.MissingEvents(token)) == 0 {
+			continue
+		}
+		if later := f.Operations.TakenBackBy(token); later != "" && f.Orders.IsCommitted(token) {
+			isReported[operation.Name] = true
+			summary := fmt.Sprintf("the event of %s was dropped after %s had committed", token, later)
+			r.addViolation(Violation{Summary: summary, Order: token}, func() []string {
+				return evidence.Lines(f, token, "", slices.Concat(transactionNotes(f, token), transactionNotes(f, later), []string{evidence.FinalLogNote(f)}))
+			})
+		}
+	}
 }

@@ -41,6 +41,9 @@ func judgeMissingEffects(f *facts.Facts) (r Finding) {
 			if !f.Orders.IsCommitted(order) || f.History.IsProbeOrder(order) || len(effectsOf(f, order, handler)) >= f.Operations.CountDueEffects(order, handler) {
 				continue
 			}
+			if f.Operations.TakenBackBy(order) != "" {
+				continue
+			}
 			outcome, why := outcomeOfMissingEvent(f, order, whyEventsMayCome)
 			if f.History.Call(order) == nil {
 				why = "the trial never placed that order"

@@ -27,6 +27,7 @@ func noLostEvent() Rule {
 			"because two events had the same id or sequence number, the target lost it. The event of a poison order is not due, and " +
 			"neither is a later event of the same customer. Nor is an event that the query limits.gives-up shows after an attempt has failed. " +
 			"An operation that has committed needs each of its events, unless a later one has overwritten its outbox row with an event of the same type. " +
+			"An event that the publisher drops after a later operation, such as a cancellation, belongs to every-change-has-event. " +
 			"Without a broker, every handler needs an effect for every committed order.",
 		Judge: JudgeLostEvents,
 	}
@@ -51,7 +52,7 @@ func JudgeLostEvents(f *facts.Facts) (r Finding) {
 			r.judgeDroppedAsDuplicate(f, order)
 			continue
 		}
-		if wasAppliedWithoutAnswer(f, order) {
+		if wasAppliedWithoutAnswer(f, order) || f.Operations.TakenBackBy(order) != "" {
 			continue
 		}
 		outcome, why := outcomeOfMissingEvent(f, order, whyEventsMayCome)
