@@ -43,7 +43,7 @@ func (s Step) Last() *history.Exchange { return s.Exchanges[len(s.Exchanges)-1] 
 
 // Of returns the steps of an order's first event, with those of every consumer and of the events that the consumers make. It
 // returns nil if the first event was never published. The orders must have been placed one after another.
-func (f *Finder) Of(order string) (steps []Step) {
+func (f *Finder) Of(order string) []Step {
 	t := f.traceByOrder[order]
 	if t == nil && f.view.OperationOf(order) != nil {
 		t = newTrace(f.view, slices.Index(f.view.Calls, f.view.Call(order)))
@@ -51,27 +51,59 @@ func (f *Finder) Of(order string) (steps []Step) {
 	if t == nil || t.publish == nil {
 		return nil
 	}
-	var marks []Step
-	for _, tx := range t.commits {
-		changes := f.changesOnPath(t, tx)
-		switch {
-		case len(changes) == 0:
-		case t.isAfterPublish(tx) && f.cursor != "" && len(marks) > 0: // a publisher may save its position after every poll
-		case t.isAfterPublish(tx):
-			marks = append(marks, stepOf(Mark, tx, changes))
-		default:
-			steps = append(steps, stepOf(f.kindBeforePublish(changes), tx, changes))
-		}
-	}
-	if read := f.lastRead(t); read != nil && !slices.ContainsFunc(steps, func(s Step) bool { return s.Kind == Claim }) {
-		steps = append(steps, Step{Kind: Claim, Exchanges: history.Exchanges{read}})
-	}
+	steps, marks := f.stepsBeforePublish(t), f.marksOf(t)
 	publish := Step{Kind: Publish, Exchanges: history.Exchanges{t.publish}}
 	if f.view.Trial.HasHandlers() {
 		publish.Kind = Effect
 	}
 	later := f.sagaSteps(t)
 	return slices.Concat(steps, []Step{publish}, t.publishesElsewhere(), withoutSteps(marks, later), later)
+}
+
+func (f *Finder) stepsBeforePublish(t *trace) (steps []Step) {
+	hasOutboxRow, isRowClaimed := false, false
+	for _, tx := range t.commits {
+		changes := f.changesOnPath(t, tx)
+		if len(changes) == 0 || t.isAfterPublish(tx) {
+			continue
+		}
+		kind := f.kindBeforePublish(changes)
+		isRowClaimed = isRowClaimed || kind == Claim
+		if !hasOutboxRow && f.isOfJobOnOrder(t, tx) {
+			kind = kindInOutbox(changes)
+		}
+		steps = append(steps, stepOf(kind, tx, changes))
+		hasOutboxRow = hasOutboxRow || slices.ContainsFunc(changes, func(r history.Changed) bool { return r.Adds() && f.IsOutbox(r.Table) })
+	}
+	if read := f.lastRead(t); read != nil && !isRowClaimed {
+		steps = append(steps, Step{Kind: Claim, Exchanges: history.Exchanges{read}})
+	}
+	return steps
+}
+
+func (f *Finder) marksOf(t *trace) (marks []Step) {
+	for _, tx := range t.commits {
+		if changes := f.changesOnPath(t, tx); len(changes) > 0 && t.isAfterPublish(tx) {
+			marks = append(marks, stepOf(Mark, tx, changes))
+		}
+	}
+	if f.cursor != "" { // a publisher may save its position after every poll
+		return marks[:min(1, len(marks))]
+	}
+	return marks
+}
+
+// isOfJobOnOrder reports whether a worker has made the transaction, which finds its work in the table of the orders. The outbox row is
+// then the output of that job, and not of the request.
+func (f *Finder) isOfJobOnOrder(t *trace, tx history.Transaction) bool {
+	table, by := f.view.Trial.OrderTable, tx.CommittedBy
+	addsOrder := slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool { return r.Adds() && r.Table == table })
+	answer := f.view.Answer(t.order)
+	mayBeOfRequest := by.Role() == faults.App && (answer == nil || by.First.Seq < answer.Seq)
+	if addsOrder || mayBeOfRequest || tx.Call != "" {
+		return false
+	}
+	return table != "" && f.isPolledBy(by.Role(), table)
 }
 
 // publishesElsewhere returns the order's first publish to each destination but the one that was served first.
@@ -108,10 +140,14 @@ func (f *Finder) isOrderRow(r history.Changed) bool {
 }
 
 func (f *Finder) kindBeforePublish(changes []history.Changed) Kind {
-	switch {
-	case slices.ContainsFunc(changes, func(r history.Changed) bool { return f.isOrderRow(r) && (r.Adds() || !f.IsOutbox(r.Table)) }):
+	if slices.ContainsFunc(changes, func(r history.Changed) bool { return f.isOrderRow(r) && (r.Adds() || !f.IsOutbox(r.Table)) }) {
 		return Commit
-	case slices.ContainsFunc(changes, history.Changed.Adds):
+	}
+	return kindInOutbox(changes)
+}
+
+func kindInOutbox(changes []history.Changed) Kind {
+	if slices.ContainsFunc(changes, history.Changed.Adds) {
 		return Write
 	}
 	return Claim
