@@ -59,6 +59,10 @@ func (e Entry) hadVaguerCauseOf(s report.Sighting) bool {
 		return e.Cause == "gave-up-after-error" || e.Cause == "ack-before-effect"
 	case "marked-before-handover":
 		return slices.Contains([]string{"marked-before-publish", "marked-without-ack", "one-mark-for-all-destinations", "deleted-unpublished"}, e.Cause)
+	case "job-ends-without-event":
+		return e.Cause == "no-outbox-row"
+	case "given-up-at-shutdown": // a worker that gives up after every error also does so after an interruption
+		return slices.Contains([]string{"gave-up-after-error", "marked-without-ack", "marked-after-handler-failed", "ack-before-effect", "ack-after-error", "message-rejected", "dead-lettered"}, e.Cause)
 	case "stream-resumed-past-event":
 		return e.Cause == "position-before-publish"
 	case "channel-not-reopened":

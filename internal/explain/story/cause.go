@@ -84,9 +84,10 @@ type causeRule struct {
 
 // causeRules returns all rules, in the order in which they are tried.
 func causeRules(c causeChecks) []causeRule {
-	return slices.Concat(resentChecks{c.app.trace}.causeRules(), c.app.rulesOfRoutes(), c.operation.rulesFirst(), failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), repeatChecks{c.rows}.causeRules(), receiverChecks{c.app.trace}.causeRules(c.database.Noun),
+	jobs := jobChecks{c.publisher, c.consumer}
+	return slices.Concat(resentChecks{c.app.trace}.causeRules(), jobs.rulesFirst(), c.app.rulesOfRoutes(), c.operation.rulesFirst(), failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), repeatChecks{c.rows}.causeRules(), receiverChecks{c.app.trace}.causeRules(c.database.Noun),
 		callChecks{settlementChecks{c.consumer}}.causeRules(), transactionChecks{c.app, c.publisher, c.consumer}.causeRules(), generalRules(c), c.setup.rulesLast(), sagaChecks{c.app.trace}.causeRules(),
-		settlementChecks{c.consumer}.causeRules(), unpublishedChecks{c.publisher}.causeRules(c.database.Noun), duplicateChecks{c.rows}.causeRules(), c.app.directSendRules(), rulesForOtherDestinations())
+		settlementChecks{c.consumer}.causeRules(), unpublishedChecks{c.publisher}.causeRules(c.database.Noun), duplicateChecks{c.rows}.causeRules(), c.app.directSendRules(), rulesForOtherDestinations(), jobs.rulesLast())
 }
 
 // generalRules returns the rules for any trial, in the order in which they are tried. Each check requires complete evidence,
@@ -284,6 +285,8 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 	case noOutboxRow:
 		if pending := t.ledgers.pendingCount; pending != nil && *pending > 0 && c.probes.cameWithNextOrder() {
 			*cause = noFallbackPoll() // the event has waited in the database, such as in a log behind a cursor
+		} else if (jobChecks{c.publisher, c.consumer}).endedWithoutOutboxRow() {
+			*cause = jobWithoutEvent()
 		} else if t.view.ChangesOrder(t.order) {
 			c.operation.explainMissingRow(cause)
 		} else if c.publisher.pollsTablesWithoutRows() {

@@ -133,11 +133,16 @@ func (t *orderTrace) firstFault(role faults.Role, kinds ...faults.Kind) *history
 	callsConsumer := role == t.view.Publisher() && t.view.Trial.CallsConsumer() // the consumer is then one of its servers
 	for _, e := range t.faults {
 		isOnServer := callsConsumer && history.RoleOf(e.Fault.On) == faults.Consumer || e.Fault.InterruptedServer() != ""
-		if concernsRole := isOnServer || history.GuestsOf(t.view.Trial).Runs(e.Fault.On, role); concernsRole && (kinds == nil || slices.Contains(kinds, faults.Kind(e.Fault.Do))) {
+		if concernsRole := isOnServer || history.GuestsOf(t.view.Trial).Runs(e.Fault.On, role); concernsRole && (kinds == nil || hasAnyKind(e.Fault, kinds)) {
 			return e
 		}
 	}
 	return nil
+}
+
+// hasAnyKind takes a delayed stop for a kill too, because it ends a process that does not handle the signal in the same way.
+func hasAnyKind(f *history.Fault, kinds []faults.Kind) bool {
+	return slices.Contains(kinds, faults.Kind(f.Do)) || slices.Contains(kinds, faults.Kill) && isDelayedStop(f)
 }
 
 // waitsOnSilentLink reports whether the role got no reply from a server after its connections to that server went silent.
