@@ -44,7 +44,7 @@ type Replayed struct {
 	Judgement properties.Judgement `json:"judgement"`
 	History   []properties.Event   `json:"-"`
 	// WithoutFaults is true if Judgement comes from executing the scenario without its faults. That happens if the
-	// fault-free execution fails, and the worst verdict of the executions with faults is unknown.
+	// fault-free execution fails, and those with faults have no verdict or violate no other property.
 	WithoutFaults bool `json:"without_faults,omitempty"`
 	// Logs is the folder with the process logs of the trial that has the worst judgement. Logs is empty if the
 	// caller did not ask for logs, or if they could not be written.
@@ -95,10 +95,14 @@ func (r *Replayed) addExecution(j properties.Judgement, history []properties.Eve
 	return isWorst
 }
 
-// preferFailedBaseline makes the fault-free trial the reported result, if that trial failed and the worst verdict
-// with faults is unknown. In that case the trials with faults had no baseline to be compared with.
+// preferFailedBaseline makes the fault-free trial the reported result, if that trial failed and the faults have
+// shown nothing more. A trial with an unknown verdict had no baseline to be compared with, and the story of one that fails in the
+// same way would blame its faults.
 func (r *Replayed) preferFailedBaseline(baseline triage.Trial) {
-	if r.Unknown > 0 && r.Failed == 0 && baseline.Judgement.Verdict == properties.Fail {
+	needsFaults := slices.ContainsFunc(r.Judgement.Results, func(p properties.Result) bool {
+		return p.Claimed && len(p.Violations) > 0 && !triage.Violates(baseline.Judgement, p.Property)
+	})
+	if r.Unknown+r.Failed > 0 && !needsFaults && baseline.Judgement.Verdict == properties.Fail {
 		r.Judgement, r.History, r.Logs, r.WithoutFaults = baseline.Judgement, baseline.History, "", true
 	}
 }
@@ -162,6 +166,9 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 	}
 	out.preferFailedBaseline(baseline)
 	out.Clock = r.describeClock()
+	if out.WithoutFaults {
+		s = s.Calm()
+	}
 	if err == nil && out.Failed > 0 {
 		r.addPlacesOfReplay(ctx, s, stepwise, &out)
 	}

@@ -65,23 +65,26 @@ func TestAReplayCountsWhatIsNotClaimed(t *testing.T) {
 
 // A target that fails without any fault has no baseline. The replay must still report the failure.
 func TestAReplayThatFailsWithoutItsFaults(t *testing.T) {
-	baseline := func(v properties.Verdict) triage.Trial {
-		return triage.Trial{Judgement: properties.Judgement{Verdict: v}, Outcome: trial.Outcome{History: []properties.Event{{Seq: 9}}}}
+	pass, unknown := properties.Judgement{Verdict: properties.Pass}, properties.Judgement{Verdict: properties.UnknownResult}
+	failure := func(property string) properties.Judgement {
+		return properties.Judgement{Verdict: properties.Fail, Results: []properties.Result{{Property: property, Claimed: true, Violations: make([]properties.Violation, 1)}}}
 	}
+	stall := failure(properties.NoStall)
 	for _, c := range []struct {
-		faulted, baseline properties.Verdict
+		faulted, baseline properties.Judgement
 		want              bool
 	}{
-		{properties.UnknownResult, properties.Fail, true},
-		{properties.UnknownResult, properties.Pass, false},
-		{properties.Fail, properties.Fail, false},
-		{properties.Pass, properties.Fail, false},
+		{unknown, stall, true},
+		{unknown, pass, false},
+		{stall, stall, true},
+		{failure(properties.NoLostEvent), stall, false},
+		{pass, stall, false},
 	} {
 		var r Replayed
-		r.addExecution(properties.Judgement{Verdict: c.faulted}, []properties.Event{{Seq: 1}})
-		r.preferFailedBaseline(baseline(c.baseline))
+		r.addExecution(c.faulted, []properties.Event{{Seq: 1}})
+		r.preferFailedBaseline(triage.Trial{Judgement: c.baseline, Outcome: trial.Outcome{History: []properties.Event{{Seq: 9}}}})
 		if r.WithoutFaults != c.want || c.want && (r.Judgement.Verdict != properties.Fail || r.History[0].Seq != 9) {
-			t.Errorf("%s, and %s without faults: %+v", c.faulted, c.baseline, r)
+			t.Errorf("%+v, and %+v without faults: %+v", c.faulted, c.baseline, r)
 		}
 	}
 }

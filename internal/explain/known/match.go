@@ -11,6 +11,12 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
+// accepts also goes by the fault that an earlier release has blamed for a violation that needs none.
+func (e Entry) accepts(property string, s report.Seen, isQuick bool) bool {
+	wasBlamedOnFault := s.FirstSeenAs.Fault != ""
+	return e.matchesViolation(property, s.Sighting, isQuick) || wasBlamedOnFault && e.matchesViolation(property, s.FirstSeenAs, isQuick)
+}
+
 // matchesViolation reports whether the entry describes the given violation. It compares causes instead of faults
 // where possible. One bug causes violations at dozens of fault points, and these points differ from run to run.
 func (e Entry) matchesViolation(property string, s report.Sighting, isQuick bool) bool {
@@ -116,7 +122,7 @@ func (l *List) Accept(r report.Result, reason string) int {
 	var added []Entry
 	for _, p := range r.Properties {
 		for _, s := range p.Seen {
-			if !p.Claimed || slices.ContainsFunc(l.Known, func(e Entry) bool { return e.matchesViolation(p.Name, s.Sighting, r.Quick != nil) }) {
+			if !p.Claimed || slices.ContainsFunc(l.Known, func(e Entry) bool { return e.accepts(p.Name, s, r.Quick != nil) }) {
 				continue
 			}
 			i := slices.IndexFunc(added, func(e Entry) bool { return e.Property == p.Name && e.isOfSameKindAs(s.Sighting) })
@@ -147,7 +153,7 @@ func (l *List) Mark(r *report.Result) {
 		seen := false
 		for _, p := range r.Properties {
 			for i, s := range p.Seen {
-				if e.matchesViolation(p.Name, s.Sighting, r.Quick != nil) {
+				if e.accepts(p.Name, s, r.Quick != nil) {
 					p.Seen[i].Known, seen = e.Reason, true
 				}
 			}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -46,6 +47,8 @@ var replicaNumberPattern = lazyregexp.New(`\b(app|relay|consumer)\.(\d+|\*)`)
 type Seen struct {
 	Sighting
 	Known string `json:"known,omitempty"`
+	// FirstSeenAs is set if a trial with faults showed the violation before one without did. Earlier releases listed only that.
+	FirstSeenAs Sighting `json:"first_seen_as,omitzero"`
 }
 
 // AddSighting appends a sighting to the list, unless the list already has it.
@@ -54,6 +57,14 @@ func AddSighting(list []Seen, s Sighting) []Seen {
 		return list
 	}
 	return append(list, Seen{Sighting: s})
+}
+
+// AddSeen is like [AddSighting], and keeps the earliest [Seen.FirstSeenAs].
+func AddSeen(list []Seen, s Seen) []Seen {
+	list = AddSighting(list, s.Sighting)
+	listed := &list[slices.IndexFunc(list, func(have Seen) bool { return have.Sighting == s.Sighting })]
+	listed.FirstSeenAs = cmp.Or(listed.FirstSeenAs, s.FirstSeenAs)
+	return list
 }
 
 // knownFailureReason returns the reason that the list of known failures gives for a violation. It returns "" if

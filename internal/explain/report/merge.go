@@ -215,7 +215,7 @@ func mergeProperties(into, from []Property) []Property {
 			joined.Violations = addOrMergeViolation(joined.Violations, v)
 		}
 		for _, s := range p.Seen {
-			joined.Seen = AddSighting(joined.Seen, s.Sighting)
+			joined.Seen = AddSeen(joined.Seen, s)
 		}
 		joined.More = withoutDuplicateFaults(append(joined.More, p.More...), joined.Violations)
 	}

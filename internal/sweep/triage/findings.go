@@ -66,10 +66,11 @@ type finding struct {
 	singleFaultKey       string        // the [faultKey] of the saved scenario, if it has exactly one fault
 	basePath             string        // the path of the saved files without extension; empty if saving failed
 	reportEntry          *report.Violation
-	bug                  places.Bug    // the saved trial
-	replayTime           time.Duration // how long the latest replay took
-	isReplayDone         bool          // true if all replays have finished
-	isShrinkingDone      bool          // true if the search for a smaller or more reliable scenario has finished
+	newSightings         []report.Sighting // what the first trial has added to the property's list
+	bug                  places.Bug        // the saved trial
+	replayTime           time.Duration     // how long the latest replay took
+	isReplayDone         bool              // true if all replays have finished
+	isShrinkingDone      bool              // true if the search for a smaller or more reliable scenario has finished
 }
 
 // failedInEveryReplay reports whether every replay reproduced the violation. The caller holds the lock.

@@ -197,18 +197,19 @@ func (tr *Triager) shrinkFinding(ctx context.Context, x *finding, t Trial, origi
 			x.reportEntry.Shrunk = &report.Shrunk{Calls: sh.attemptCount, Complete: complete, From: originalSize, To: scenarioSize(smallest)}
 		})
 	}
-	if !changed {
-		return nil
+	if changed && tr.Findings.mergeIfDuplicate(x, smallest) {
+		return removeFilesOfDuplicate(x)
 	}
-	return tr.mergeDuplicate(x, smallest)
+	return nil
 }
 
-// mergeDuplicate removes a finding and its files if it has shrunk to the same scenario as an earlier finding.
-func (tr *Triager) mergeDuplicate(x *finding, smallest scenario.Scenario) error {
-	if tr.Findings.mergeIfDuplicate(x, smallest) && x.basePath != "" {
-		if err := removeFiles(x.basePath); err != nil {
-			return fmt.Errorf("remove the files of a duplicate failure: %w", err)
-		}
+// removeFilesOfDuplicate is for a finding that has got the same scenario as an earlier one.
+func removeFilesOfDuplicate(x *finding) error {
+	if x.basePath == "" {
+		return nil
+	}
+	if err := removeFiles(x.basePath); err != nil {
+		return fmt.Errorf("remove the files of a duplicate failure: %w", err)
 	}
 	return nil
 }

@@ -103,6 +103,7 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 // meanwhile, the first is saved without its story, because its cell and its property already count as violated.
 func (tr *Triager) addViolations(ctx context.Context, t Trial, p properties.Result) (added *finding, _ error) {
 	f, name := tr.Findings, t.reportedName(p)
+	var newSightings []report.Sighting
 	for i, violation := range violationsWorthExplaining(t, p.Violations) {
 		explained, err := tr.explain(ctx, t, p.Property, violation)
 		if err != nil && (i > 0 || tr.hasStoppedAtFirst()) {
@@ -110,7 +111,10 @@ func (tr *Triager) addViolations(ctx context.Context, t Trial, p properties.Resu
 		}
 		seen := explained.seenIn(t)
 		f.withLock(func() {
-			f.faultsAndCausesByProperty[name] = report.AddSighting(f.faultsAndCausesByProperty[name], seen.Sighting)
+			known := f.faultsAndCausesByProperty[name]
+			if f.faultsAndCausesByProperty[name] = report.AddSighting(known, seen.Sighting); len(f.faultsAndCausesByProperty[name]) > len(known) {
+				newSightings = append(newSightings, seen.Sighting)
+			}
 		})
 		if i == 0 { // a cell counts once, even if it affects several orders
 			if record := tr.reportEntryIfNewViolation(name, seen, t); record != nil {
@@ -122,6 +126,9 @@ func (tr *Triager) addViolations(ctx context.Context, t Trial, p properties.Resu
 		if ctx.Err() != nil {
 			return added, err
 		}
+	}
+	if added != nil {
+		added.newSightings = newSightings
 	}
 	return added, nil
 }
@@ -221,7 +228,13 @@ func (tr *Triager) reportEntryIfNewViolation(property string, seen report.Violat
 
 // replayAndShrink replays a saved finding, and then looks for a better scenario for it.
 func (tr *Triager) replayAndShrink(ctx context.Context, t Trial, x *finding) error {
-	t, err := tr.replayFinding(ctx, x, t)
+	t, needsNoFault, err := tr.dropNeedlessFaults(ctx, x, t)
+	if needsNoFault && tr.Findings.mergeIfDuplicate(x, t.Scenario) {
+		return removeFilesOfDuplicate(x)
+	}
+	if err == nil && !needsNoFault {
+		t, err = tr.replayFinding(ctx, x, t)
+	}
 	if err != nil {
 		return fmt.Errorf("replay a violation of %s: %w", x.property, err)
 	}
