@@ -16,7 +16,8 @@ func (b Bug) pathIn(v *history.View, token string) []eventpath.Step {
 	case len(v.Trial.Handlers) > 1: // the path has only the first handler's effect
 		return slices.DeleteFunc(path, func(s eventpath.Step) bool { return s.Kind == eventpath.Effect })
 	case b.Consumer != "" && !v.Trial.HasHandlers():
-		return slices.DeleteFunc(b.withoutOtherCalls(path), func(s eventpath.Step) bool { return !isOfConsumer(v, s.Last(), b.Consumer) })
+		own := slices.DeleteFunc(b.withoutOtherCalls(path), func(s eventpath.Step) bool { return !isOfConsumer(v, s.Last(), b.Consumer) })
+		return b.withoutOtherEvents(v, token, own)
 	case len(path) > 0 && len(ofKind(path, eventpath.Commit)) == 0:
 		return append(commitAfterPublish(v, token), path...)
 	}
