@@ -6,7 +6,8 @@ type Place struct {
 	Action string `json:"action"`
 	// Statement names the exchange. It is all that a report shows if no line is certain.
 	Statement string `json:"statement"`
-	// Lines has the innermost line of the user's own code, and then its caller. It is empty if no line is certain.
+	// Lines has the innermost line of the user's own code that is in no helper, and then its caller. A third line shows where the
+	// two steps part. It is empty if no line is certain.
 	Lines []SourceLine `json:"lines,omitempty"`
 	// Then says what happened after this exchange, such as "the app was killed here". It may be empty.
 	Then string `json:"then,omitempty"`

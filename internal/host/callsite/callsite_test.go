@@ -40,16 +40,16 @@ func TestOnlyCertainLinesOfTheProjectAreShown(t *testing.T) {
 		innermost Frame
 		want      string
 	}{
-		"own code":            {Frame{dir + "/shop.py", 1, ""}, "one two"},
+		"own code":            {Frame{dir + "/shop.py", 1, ""}, "one two three"},
 		"a dependency":        {Frame{dir + "/.venv/lib.py", 1, ""}, "two three"},
 		"another project":     {Frame{"/elsewhere/shop.py", 1, ""}, "two three"},
 		"a build's output":    {Frame{"dist/shop.js", 1, ""}, "two three"},
 		"generated code":      {Frame{"queries.go", 2, ""}, "two three"},
 		"a middleware":        {Frame{"shop.py", 4, ""}, ""},
 		"beyond the end":      {Frame{"shop.py", 9, ""}, ""},
-		"one file of a name":  {Frame{"a/Twice.java", 1, ""}, "a two"},
+		"one file of a name":  {Frame{"a/Twice.java", 1, ""}, "a two three"},
 		"two files of a name": {Frame{"Twice.java", 1, ""}, ""},
-		"a fresh build":       {Frame{"shop.py", 1, dir + "/new.jar"}, "one two"},
+		"a fresh build":       {Frame{"shop.py", 1, dir + "/new.jar"}, "one two three"},
 		"a stale build":       {Frame{"shop.py", 1, dir + "/old.jar"}, ""},
 	} {
 		if got := textOf(p.Lines([]Frame{c.innermost, {"shop.py", 2, ""}, {"shop.py", 3, ""}})); got != c.want {

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	maxLines       = 2 // the innermost line is often in a helper, so its caller is shown too
+	maxLines       = 32 // each line costs a read of its file
 	maxFiles       = 200_000
 	maxSourceBytes = 4 << 20
 	maxLineBytes   = 400 // a longer line is from a minified file
@@ -71,7 +71,7 @@ func withoutLinks(path string) string {
 	return path
 }
 
-// Lines returns the innermost line of a stack that is the project's own, and then its caller. It stops at the first of the
+// Lines returns the innermost line of a stack that is the project's own, and then its callers. It stops at the first of the
 // project's frames that is in doubt.
 func (p *Project) Lines(stack []Frame) (lines []Line) {
 	for _, f := range stack {
@@ -90,7 +90,7 @@ func (p *Project) Lines(stack []Frame) (lines []Line) {
 		if line.Text == "" || handOver.MatchString(line.Text) {
 			break
 		}
-		if len(lines) == 0 || !line.encloses(lines[0], source) {
+		if !slices.ContainsFunc(lines, func(inner Line) bool { return line.encloses(inner, source) }) {
 			lines = append(lines, line)
 		}
 	}

@@ -31,7 +31,8 @@ type Bug struct {
 
 // Traced is a trial that knows the lines of its exchanges. Its history is empty if the trial could not be carried out.
 type Traced struct {
-	View  *history.View
+	View *history.View
+	// Lines returns the user's part of the stack, beginning with the innermost line.
 	Lines func(*history.Exchange) []report.SourceLine
 }
 
@@ -67,12 +68,17 @@ func (f *Finder) Find(b Bug) (places []report.Place) {
 	if takesClaimForMark := hasMark(steps) && !hasMark(path); takesClaimForMark && marksEveryEvent(b.viewOf(f.Stepwise)) {
 		return nil // the traced trial has missed the mark, and these lines would blame a correct claim
 	}
-	for _, step := range steps {
+	var stacks [2]stack
+	for i, step := range steps {
 		x, lines := step.Last(), calm.Lines(step.Last())
 		if reaction := failed.reaction(step); reaction != nil {
 			x, lines = reaction, f.linesOfReaction(failed, step, reaction)
 		}
-		places = append(places, report.Place{Action: actionOf(step, x), Statement: statementOf(step, x), Lines: lines})
+		places = append(places, report.Place{Action: actionOf(step, x), Statement: statementOf(step, x)})
+		stacks[i] = stack{x, lines}
+	}
+	for i := range places {
+		places[i].Lines = stacks[i].linesBeside(stacks[1-i])
 	}
 	failed.addFault(steps, places)
 	return places
