@@ -58,6 +58,9 @@ func (f *Finder) traceOnce(s scenario.Scenario) Traced {
 // Find returns the places of a bug in their order, or nil if it does not lie between two steps of an event.
 func (f *Finder) Find(b Bug) (places []report.Place) {
 	alone, token := b.orderAlone()
+	if resent := history.NewView(b.History).FindResentBug(); resent.Kind != history.NoResentBug && b.Property == properties.AppliedOnce {
+		return f.findOfResent(alone, resent)
+	}
 	isMissingWithoutFaults := b.Outcome != "" && len(b.Scenario.AllFaults()) == 0 // no hand-over was interrupted
 	if len(alone.Workload) == 0 || !liesOnPath(b.Property) || isMissingWithoutFaults {
 		return nil
