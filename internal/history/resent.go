@@ -39,6 +39,13 @@ type Resent struct {
 	HasWaited bool `json:"waited,omitempty"`
 }
 
+// LacksWork reports whether an effect is missing, and none is surely repeated. A log's second row must not hide that.
+func (r *Resent) LacksWork() bool { return len(r.Missing) > 0 && len(r.certainOf(r.Repeated)) == 0 }
+
+func (r *Resent) certainOf(effects []string) []string {
+	return slices.DeleteFunc(slices.Clone(effects), func(line string) bool { return slices.Contains(r.Doubtful, line) })
+}
+
 // ResentBugKind says how the copies of a request went wrong.
 type ResentBugKind int
 
@@ -92,7 +99,7 @@ func (v *View) FindResentBug() ResentBug {
 	switch {
 	case r == nil || len(answers) == 0:
 		return ResentBug{}
-	case len(r.Repeated) > 0:
+	case len(r.Repeated) > 0 && !r.LacksWork():
 		kind := v.kindOfRepeat(answers)
 		return r.bugOf(kind, r.Repeated, r.KeyKind == SureKey || kind == AppliedByWorker)
 	case len(r.Missing) == 0 || !r.HasWaited || len(v.FiredFaults) == 0:
@@ -125,7 +132,7 @@ func isRefusedAlike(answers []*Event) bool {
 }
 
 func (r *Resent) bugOf(kind ResentBugKind, effects []string, isSure bool) ResentBug {
-	certain := slices.DeleteFunc(slices.Clone(effects), func(line string) bool { return slices.Contains(r.Doubtful, line) })
+	certain := r.certainOf(effects)
 	if len(certain) == 0 {
 		return ResentBug{Kind: kind, Effects: effects}
 	}

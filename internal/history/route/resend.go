@@ -133,29 +133,6 @@ func (r *Route) ignoresSecondCopy(l Lesson) bool {
 	return !hasWritten && slices.ContainsFunc(l.rowsOf(l.Calls[0]), isJudged)
 }
 
-// findRecordsOfCopies finds the logs that their names do not give away. Such a row holds the request itself, or is added again
-// although the service has recognized the second copy.
-func (r *Route) findRecordsOfCopies(l Lesson) {
-	s := r.Resend
-	if l.Again == nil {
-		return
-	}
-	both := r.totalsOf(slices.Concat(l.Commits, l.Again.Commits))
-	counted := lists.Keep(s.once, func(e manifest.Effect) bool { return !e.Verb.IsIdempotent() })
-	repeated := lists.Keep(counted, func(e manifest.Effect) bool { return both.Repeats(e, s.totals) })
-	hasRepeatedAmount := slices.ContainsFunc(repeated, isAmount)
-	for _, e := range repeated {
-		mayBeLog := len(repeated) < len(counted) || len(s.once) > 1 && s.holdsRequest(e.Table, l)
-		s.isDoubtful[e.Table] = s.isDoubtful[e.Table] || mayBeLog && !hasRepeatedAmount
-	}
-}
-
-func (s *Resend) holdsRequest(table string, l Lesson) bool {
-	return slices.ContainsFunc(l.rowsOf(l.Calls[0]), func(row outboxrow.Change) bool {
-		return row.Table == table && payloadOf(row).has(s.Key.Value)
-	})
-}
-
 // CallOf returns a message as a call. The first destination has no name, so its kind stands for it.
 func CallOf(m Message) footprint.Call {
 	return footprint.Call{At: m.At, Destination: cmp.Or(m.Destination.Name, string(m.Destination.Kind)), Message: m.Message}

@@ -22,7 +22,7 @@ func judgeResentOnce(f *facts.Facts) Finding {
 // judgeResent judges the rows of the request's copies. A sure bug belongs to [AppliedOnce], and any other to [OneEventPerChange].
 func judgeResent(f *facts.Facts, isForSureBugs bool) (r Finding) {
 	resent, bug := f.History.Resent(), f.History.FindResentBug()
-	isMissing := len(resent.Repeated) == 0 && len(resent.Missing) > 0
+	isMissing := resent.LacksWork()
 	switch {
 	case isMissing && len(JudgeLostEvents(f).Violations)+len(judgeOKAnswers(f).Violations) > 0: // those rules tell the same story
 	case isMissing && bug.Kind == history.NoResentBug && isForSureBugs:

@@ -1,0 +1,97 @@
+package route
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+func requestWith(line, body string, headers ...string) manifest.Request {
+	r := manifest.Request{HTTP: line, Body: body, Headers: map[string]string{}}
+	for _, header := range headers {
+		name, value, _ := strings.Cut(header, ": ")
+		r.Headers[name] = value
+	}
+	return r
+}
+
+func TestKeyOfGoesByNamesAndSignatures(t *testing.T) {
+	const event = `{"data":{"id":"pi_1"},"id":"evt_1","type":"paid"}`
+	sure, guessed := history.SureKey, history.GuessedKey
+	for _, c := range []struct {
+		request manifest.Request
+		want    Key
+	}{
+		{requestWith("POST /orders", `{"id":"a"}`, "Idempotency-Key: k1"), Key{sure, "header:Idempotency-Key", "k1"}},
+		{requestWith("POST /orders", `{"id":"a"}`, "X-Request-Id: k1"), Key{}},
+		{requestWith("POST /orders", `{"payment":{"idempotencyKey":"k1"}}`), Key{sure, "body:$.payment.idempotencyKey", "k1"}},
+		{requestWith("POST /orders", `{"request_id":"k1"}`), Key{guessed, "body:$.request_id", "k1"}},
+		{requestWith("POST /tickets", `{"event_id":"concert","type":"seat"}`), Key{}},
+		{requestWith("POST /billing", event, "Stripe-Signature: t=1"), Key{sure, "body:$.id", "evt_1"}},
+		{requestWith("POST /billing", event), Key{}},
+		{requestWith("POST /webhooks/stripe", event), Key{guessed, "body:$.id", "evt_1"}},
+		{requestWith("POST /github", `{}`, "X-Hub-Signature-256: x", "X-Github-Delivery: d1"), Key{sure, "header:X-Github-Delivery", "d1"}},
+		{requestWith("POST /webhook", `{"event":"charge.success","data":{"reference":"r1"}}`, "X-Paystack-Signature: x"), Key{guessed, "body:$.data.reference", "r1"}},
+		{requestWith("POST /paypal/ipn", "mc_gross=5&txn_id=T%201"), Key{guessed, "body:$.txn_id", "T 1"}},
+		{requestWith("POST /webhooks", `{"url":"http://localhost/hook"}`), Key{}},
+		{requestWith("PUT /webhooks/7", `{"id":7}`), Key{}},
+	} {
+		if got := KeyOf(c.request); got != c.want {
+			t.Errorf("the key of %+v is %#v, want %#v", c.request, got, c.want)
+		}
+	}
+}
+
+func TestTheManifestCorrectsAKey(t *testing.T) {
+	request := requestWith("POST /webhooks/bank", `{"id":"evt_1","type":"paid","payment":"p1"}`)
+	for stated, want := range map[string]history.KeyKind{"": history.GuessedKey, "body:$.payment": history.SureKey, manifest.NoKey: ""} {
+		l := shopLesson(1)
+		r := mustLearn(t, l)
+		if err := r.LearnResend(l, request, manifest.Route{Key: stated}); err != nil || r.KeyKind() != want {
+			t.Errorf("with key: %s, the kind is %q and the error %v, want %q", stated, r.KeyKind(), err, want)
+		}
+	}
+	if err := mustLearn(t, shopLesson(1)).LearnResend(shopLesson(1), request, manifest.Route{Key: "header:Key"}); err == nil {
+		t.Error("a key that the request lacks is accepted")
+	}
+}
+
+func TestOnlyTheListedEffectsAreCounted(t *testing.T) {
+	request, twice := requestWith("POST /orders", "", "Idempotency-Key: k1"), shopLesson(2).Commits
+	for want, listed := range map[string][]string{"insert orders, insert invoices": nil, "insert orders": {"insert orders"}} {
+		l := shopLesson(1)
+		r := mustLearn(t, l)
+		if err := r.LearnResend(l, request, manifest.Route{Once: listed}); err != nil {
+			t.Fatal(err)
+		}
+		if found, _ := r.CountCopies(twice, nil); strings.Join(found.Repeated, ", ") != want {
+			t.Errorf("with once: %q, two orders repeat %q, want %s", listed, found.Repeated, want)
+		}
+	}
+}
+
+func TestASecondCopyThatIsIgnoredShowsAKey(t *testing.T) {
+	for want, again := range map[history.KeyKind]Activity{history.ObservedKey: {}, "": shopLesson(1).Activity} {
+		l := shopLesson(1)
+		l.Again = &again
+		r := mustLearn(t, l)
+		if err := r.LearnResend(l, requestWith("POST /orders", ""), manifest.Route{}); err != nil || r.KeyKind() != want {
+			t.Errorf("the kind is %q and the error %v, want %q", r.KeyKind(), err, want)
+		}
+	}
+}
+
+func FuzzKeyOf(f *testing.F) {
+	f.Add("POST /webhooks/a?txn_id=1", `{"id":"evt_1","type":"paid"}`, "Stripe-Signature: x")
+	f.Add("POST /a", "idempotency_key=%zz&=", ": ")
+	f.Fuzz(func(t *testing.T, line, body, header string) {
+		r := requestWith(line, body, header)
+		if key := KeyOf(r); key.Kind != "" {
+			if _, err := statedKeyOf(r, key.Rule); err != nil {
+				t.Errorf("init would write the key %s, which a run refuses: %v", key.Rule, err)
+			}
+		}
+	})
+}
