@@ -39,7 +39,7 @@ func asDuplicate(f *Finding) {
 	f.Summary, f.Outcome, f.Property.Name = "o1 was applied twice", "", properties.AppliedOnce
 }
 
-func asKnown(f *Finding) { f.Property.Seen = []Seen{{f.Sighting, "ticket 7"}} }
+func asKnown(f *Finding) { f.Property.Seen = []Seen{{Sighting: f.Sighting, Known: "ticket 7"}} }
 
 func resultWithFindings(list ...Finding) Result {
 	r := Result{Target: "shop.yaml", Verdict: properties.Fail, Seconds: 21, Points: Points{Total: 38, Exercised: 38}}

@@ -197,13 +197,20 @@ func (tr *Triager) shrinkFinding(ctx context.Context, x *finding, t Trial, origi
 			x.reportEntry.Shrunk = &report.Shrunk{Calls: sh.attemptCount, Complete: complete, From: originalSize, To: scenarioSize(smallest)}
 		})
 	}
-	if changed && tr.Findings.mergeIfDuplicate(x, smallest) {
-		return removeFilesOfDuplicate(x)
+	if !changed {
+		return nil
 	}
-	return nil
+	return tr.mergeDuplicate(x, smallest)
 }
 
-// removeFilesOfDuplicate is for a finding that has got the same scenario as an earlier one.
+// mergeDuplicate removes a finding and its files if it has shrunk to the same scenario as an earlier finding.
+func (tr *Triager) mergeDuplicate(x *finding, smallest scenario.Scenario) error {
+	if !tr.Findings.mergeIfDuplicate(x, smallest) {
+		return nil
+	}
+	return removeFilesOfDuplicate(x)
+}
+
 func removeFilesOfDuplicate(x *finding) error {
 	if x.basePath == "" {
 		return nil
