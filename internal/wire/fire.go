@@ -17,6 +17,7 @@ type armedFault struct {
 	releasePointReached bool          // the trial has reached the point in Fault.Until, which releases a hold
 	notFiredReason      string        // why the fault did not fire although the trial reached its point
 	isImpossible        bool          // see Status.IsImpossible
+	isSignalled         bool          // see Board.MarkSignalled
 	leakedBytes         int           // what was forwarded although the fault forbade it
 	trigger             *faultTrigger // that of Fault.At, or nil
 	link                *link

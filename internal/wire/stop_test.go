@@ -21,6 +21,8 @@ func TestADelayedStopLetsAJobReadButNotFinish(t *testing.T) {
 	if got := slices.Concat(pg.texts(), nats.texts()); !slices.Equal(got, []string{"update", "begin", "select", "delete"}) {
 		t.Errorf("the servers got %q", got)
 	}
+	tr.MarkSignalled(0)
+	dial(t, tr.network.linksByName[relay0].proxy.Listen).ask("update")
 	tr.Heal(0)
 	job.want("+")
 	publisher.want("+")

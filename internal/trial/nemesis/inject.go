@@ -30,6 +30,8 @@ const (
 	// requestDelayAtSIGTERM is how long the proxy delays a request that is in flight at SIGTERM. A reply is delayed
 	// only for replyDelayAtSIGTERM, so that a call with a timeout of one second still succeeds after the signal.
 	requestDelayAtSIGTERM, replyDelayAtSIGTERM = time.Second, 200 * time.Millisecond
+	// jobDelayAtSIGTERM is how much longer the requests wait that were held before a delayed stop. With that delay they stay below a second.
+	jobDelayAtSIGTERM = 500 * time.Millisecond
 )
 
 // inject performs the part of a fault that the proxies cannot perform, such as killing a process. It also
@@ -197,6 +199,7 @@ func (n *Nemesis) stopAndRestart(ctx context.Context, f wire.FiredFault, in *tar
 	if f.Fault.Later > 0 && n.sleep(ctx, f.Fault.Later) != nil {
 		return
 	}
+	n.Board.MarkSignalled(f.FaultIndex)
 	p, exited := in.Process(true)
 	if p != nil {
 		if err := target.RequestStop(p); err != nil {
@@ -206,6 +209,8 @@ func (n *Nemesis) stopAndRestart(ctx context.Context, f wire.FiredFault, in *tar
 	delay := requestDelayAtSIGTERM
 	if at := f.Fault.At; at != nil && at.Moment == faults.Unanswered {
 		delay = replyDelayAtSIGTERM
+	} else if f.Fault.Later > 0 {
+		delay = jobDelayAtSIGTERM
 	}
 	n.runAfterDelay(ctx, delay, func() { n.Board.Heal(f.FaultIndex) })
 	if p != nil {
