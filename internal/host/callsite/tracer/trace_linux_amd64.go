@@ -3,6 +3,7 @@ package tracer
 import (
 	"encoding/json"
 	"os"
+	"os/signal"
 	"runtime"
 	"syscall"
 	"unsafe"
@@ -76,6 +77,7 @@ func traceChild() (status int, hasRun bool) {
 		_ = unix.Kill(child, unix.SIGKILL)
 		return 0, false
 	}
+	signal.Ignore(unix.SIGTERM) // the whole group gets it, and the tracer's death would kill the program before it can react
 	t := &tracer{programByPID: map[int]program{}, portBySocket: map[string]int{}, recorded: make(chan int)}
 	for resume(child, 0); ; {
 		select {
@@ -107,18 +109,18 @@ func awaitStops(stops chan<- stop) {
 }
 
 // resume ignores errors, because a thread may be killed at any time.
-func resume(tid int, signal unix.Signal) { _ = unix.PtraceCont(tid, int(signal)) }
+func resume(tid int, sig unix.Signal) { _ = unix.PtraceCont(tid, int(sig)) }
 
 func (t *tracer) handle(s stop) {
-	signal, cause := s.status.StopSignal(), s.status.TrapCause()
+	sig, cause := s.status.StopSignal(), s.status.TrapCause()
 	switch {
 	case cause == unix.PTRACE_EVENT_EXEC:
 		t.programByPID[s.tid] = openProgram(s.tid)
 		setBreakpoints(s.tid, t.programByPID[s.tid])
-	case signal == unix.SIGSTOP: // a new thread or process
+	case sig == unix.SIGSTOP: // a new thread or process
 		setBreakpoints(s.tid, t.programByPID[processOf(s.tid)])
-	case signal != unix.SIGTRAP:
-		resume(s.tid, signal)
+	case sig != unix.SIGTRAP:
+		resume(s.tid, sig)
 		return
 	case cause == unix.PTRACE_EVENT_SECCOMP || cause == 0:
 		if t.beginRecording(s.tid, cause == 0) {
