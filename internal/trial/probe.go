@@ -170,7 +170,9 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 		if err != nil {
 			return fmt.Errorf("find the times that were not moved: %w", err)
 		}
-		p.series, probe.Unmoved = series, unmoved
+		p.series, probe.Unmoved = series, slices.DeleteFunc(unmoved, func(u history.UnmovedTime) bool { // no wait would end a renewed lease
+			return slices.ContainsFunc(putOff, func(n lease.Name) bool { return n.ColumnName() == u.Column })
+		})
 	}
 	p.Leases.NoteAging(probe.Moved, append(putOff, p.moveTimeOutsideDatabase(ctx, &probe)...))
 	p.record(probe)
@@ -188,7 +190,7 @@ func (p *prober) moveRows(ctx context.Context, probe *history.Probe, skip func(t
 	var moved database.MovedTime
 	for _, l := range p.renewedRows(skip, holdsEvents) {
 		leased, putOff = append(leased, leaseguard.RowsOf(l)), append(putOff, l.Name)
-		moved.Columns = append(moved.Columns, l.Table+"."+l.Column) // it may yet move
+		moved.Columns = append(moved.Columns, l.ColumnName()) // it may yet move
 	}
 	for _, db := range p.DB.All() {
 		if db.Owner() != "" && probe.Role != faults.Consumer && !probe.WithConsumer {

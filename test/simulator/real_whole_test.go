@@ -5,6 +5,7 @@ package simulator
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 )
@@ -25,6 +26,27 @@ func TestThirtyDrawsGetTheSameVerdictFromTheRealProgram(t *testing.T) {
 		for clock, d := range drawByClock {
 			t.Run(fmt.Sprintf("%d,%s,%s", seed, d.Bug, clock), func(t *testing.T) {
 				t.Parallel()
+				compareWithRealProgram(t, d)
+			})
+		}
+	}
+}
+
+func TestARealProgramIsNotFreedFromALeaseThatItRenews(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct {
+		lease       Lease
+		period, ttl time.Duration
+	}{
+		"key":       {LeaseInRedis, 2 * s, 5 * s},
+		"row":       {LeaseInRow, 60 * s, 180 * s},
+		"heartbeat": {LeaseByHeartbeat, 10 * s, 30 * s},
+	} {
+		for _, bug := range []Bug{RenewsForEver, NoBug} {
+			t.Run(name+","+string(bug), func(t *testing.T) {
+				t.Parallel()
+				d := ordinaryDraw()
+				d.Bug, d.Lease, d.Renewal, d.LeaseTime, d.CellSeed = bug, c.lease, c.period, c.ttl, 1
 				compareWithRealProgram(t, d)
 			})
 		}

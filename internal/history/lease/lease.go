@@ -28,6 +28,9 @@ type Name struct {
 // IsKey reports whether the time is the expiry of a key.
 func (n Name) IsKey() bool { return n.Key != "" }
 
+// ColumnName returns the column with its table, such as outbox.leased_until.
+func (n Name) ColumnName() string { return n.Table + "." + n.Column }
+
 // Time is one stored time in a reading.
 type Time struct {
 	// Value is on the clock of the server that stores it. Left is how far it is in the future, and negative for the past.
