@@ -11,7 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// This file sizes the backlog of a story by the pace at which the target works one off. All times are real ones.
+// This file sizes the backlog of a story by the pace at which the target works one off.
 
 const (
 	// longestBacklogTime is far beyond what a fast target needs on a busy machine, so that it always gets the story as written.
@@ -26,7 +26,8 @@ const (
 // Pace is the time that the target has taken for a number of orders. The zero value has measured nothing.
 type Pace struct {
 	Orders int
-	Took   time.Duration
+	// Took is real time, beside which the clock has skipped some.
+	Took, Skipped time.Duration
 }
 
 // PaceOf measures a fault-free trial from its first order to the end of its wait.
@@ -36,13 +37,11 @@ func PaceOf(h []history.Event) Pace {
 		return Pace{}
 	}
 	skipped, _ := history.SkippedTime(h[v.IndexOf(v.Calls[0]):v.IndexOf(v.Drain)])
-	return Pace{Orders: len(v.Calls), Took: v.Drain.At - v.Calls[0].At - skipped}
+	return Pace{Orders: len(v.Calls), Took: v.Drain.At - v.Calls[0].At - skipped, Skipped: skipped}
 }
 
-func (p Pace) perOrder() time.Duration { return p.Took / time.Duration(max(1, p.Orders)) }
-
 func (p Pace) affords(orders int) bool {
-	return time.Duration(orders)*p.perOrder() <= longestBacklogTime
+	return p.Took/time.Duration(max(1, p.Orders))*time.Duration(orders) <= longestBacklogTime
 }
 
 // Backlog returns the number of orders in the case's steps bulk. Poison orders do not count, because nobody works them off.
@@ -70,10 +69,12 @@ func (c Case) NextSample(p Pace) (s scenario.Scenario, isNeeded bool) {
 // Sized returns the scenario with a backlog that the target can work off. The note is for the report, and empty if nothing has changed.
 func (c Case) Sized(p Pace) (_ scenario.Scenario, note string) {
 	written := c.Backlog()
-	if written <= minBacklog || p.affords(written) {
+	if written <= p.Orders || p.affords(written) {
 		return c.Scenario, ""
 	}
-	orders, segments := max(minBacklog, int(smallerBacklogTime/p.perOrder())), c.Scenario.All()
+	// The clock skips less while the harness reads large ledgers, so only the sample's own size can count on that.
+	perOrder := (p.Took + p.Skipped) / time.Duration(p.Orders)
+	orders, segments := max(p.Orders, int(smallerBacklogTime/perOrder)), c.Scenario.All()
 	for i := range segments {
 		segments[i].Workload = scaleBacklog(segments[i].Workload, orders, written)
 	}
@@ -87,7 +88,7 @@ func (c Case) Sized(p Pace) (_ scenario.Scenario, note string) {
 		return c.Scenario, ""
 	}
 	return sized.Scenario, fmt.Sprintf("The backlog was made smaller, from %d orders to %d, because the target takes %v for each. A bug that needs more orders was not tested.",
-		written, sized.Backlog(), p.perOrder().Round(time.Millisecond))
+		written, sized.Backlog(), perOrder.Round(time.Millisecond))
 }
 
 func scaleBacklog(steps []scenario.Step, part, whole int) []scenario.Step {

@@ -17,19 +17,20 @@ func caseWith(bulk scenario.Bulk) Case {
 
 func TestABacklogIsSizedByThePace(t *testing.T) {
 	for name, c := range map[string]struct {
-		once, each time.Duration
-		samples    []int
-		want       int
+		once, each, skipped time.Duration
+		samples             []int
+		want                int
 	}{
-		"a fast target":       {0, time.Millisecond, []int{10}, 5000},
-		"a slow poll":         {8 * time.Second, time.Millisecond, []int{10, 100, 1000}, 5000},
-		"jobs of two seconds": {0, 2 * time.Second, []int{10}, 60},
-		"jobs of a minute":    {0, time.Minute, []int{10}, 10},
+		"a fast target":             {0, time.Millisecond, time.Second, []int{10}, 5000},
+		"a slow poll":               {8 * time.Second, time.Millisecond, 0, []int{10, 100, 1000}, 5000},
+		"jobs of two seconds":       {0, 2 * time.Second, 0, []int{10}, 60},
+		"jobs that the clock skips": {0, 200 * time.Millisecond, 800 * time.Millisecond, []int{10, 100}, 120},
+		"jobs of a minute":          {0, time.Minute, 0, []int{10}, 10},
 	} {
 		story, pace, samples := caseWith(scenario.Bulk{Orders: 5000, Customers: 100}), Pace{}, []int(nil)
 		for s, isNeeded := story.NextSample(pace); isNeeded; s, isNeeded = story.NextSample(pace) {
 			n := s.Workload[0].Bulk.Orders
-			pace, samples = Pace{n, c.once + time.Duration(n)*c.each}, append(samples, n)
+			pace, samples = Pace{n, c.once + time.Duration(n)*c.each, time.Duration(n) * c.skipped}, append(samples, n)
 		}
 		sized, note := story.Sized(pace)
 		if got := (Case{Scenario: sized}).Backlog(); got != c.want || !slices.Equal(samples, c.samples) {
@@ -44,7 +45,7 @@ func TestABacklogIsSizedByThePace(t *testing.T) {
 func TestAStoryKeepsTheOrdersThatItNeeds(t *testing.T) {
 	late := caseWith(scenario.Bulk{Orders: 5000})
 	late.Scenario.Faults = []faults.Fault{{Do: faults.Kill, At: &faults.Point{Link: faults.Relay.Instance(0).To(faults.Broker), Label: "publish", N: 3000, Moment: faults.Before}}}
-	slow := Pace{10, 20 * time.Second}
+	slow := Pace{Orders: 10, Took: 20 * time.Second}
 	for _, c := range []Case{late, caseWith(scenario.Bulk{Orders: 5000, Poison: true})} {
 		if _, note := c.Sized(slow); note != "" {
 			t.Error(note)
@@ -63,7 +64,7 @@ func TestThePaceLeavesOutSkippedTime(t *testing.T) {
 		{Seq: 3, At: time.Minute, Kind: history.KindClock, Clock: &history.ClockSkip{By: 58 * time.Second}},
 		{Seq: 4, At: 61 * time.Second, Kind: history.KindDrain, Drain: &history.Drain{}},
 	})
-	if want := (Pace{1, 2 * time.Second}); got != want {
+	if want := (Pace{1, 2 * time.Second, 58 * time.Second}); got != want {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
