@@ -151,7 +151,7 @@ func (rec *Recorder) record(ctx context.Context, worker int, run plan.Run, retry
 	} else if partitioned {
 		verdict = properties.UnknownResult
 		r.Findings.AddUnknownReason(fmt.Sprintf("one relay alone leaves events unpublished, and all %d together publish them: if each has its own part of the events, write limits: {partitioned: true}, and all will run in every trial; if one should do the work of all, events are lost", r.Target.Relays(0)))
-	} else if err := w.Triage(ctx, t, run.Name); err != nil {
+	} else if err := w.triageRecording(ctx, t, run); err != nil {
 		return err
 	}
 	names := namesOf(r.FaultFreeRuns())
@@ -208,7 +208,7 @@ func (rec *Recorder) allowsFaults() bool {
 func (rec *Recorder) reportUnsweptRuns() {
 	for _, name := range slices.Sorted(slices.Values(slices.Concat(rec.failedRuns, rec.undecidedRuns))) {
 		if plan.CellsOfRun(name) != "" {
-			text := fmt.Sprintf("The %s run does not pass without a fault, so no fault was injected into it.", name)
+			text := fmt.Sprintf("The %s does not pass without a fault, so no fault was injected into it.", plan.DescribeRun(name))
 			rec.run.notes.add(properties.Note{Text: text})
 			rec.run.Findings.AddDoubt(text)
 		}

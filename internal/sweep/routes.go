@@ -158,14 +158,6 @@ func (r *Run) routeShapes() map[string]plan.RouteShape {
 	return shapes
 }
 
-// lacksRetry reports whether a scenario hits the app of a route that relies on its sender's retry, and has none. It would go on
-// failing after a correct fix.
-func (r *Run) lacksRetry(s scenario.Scenario) bool {
-	route, placed := r.routeOf(s), len(s.Workload)
-	hitsApp := slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Target().Is(faults.App) })
-	return route != nil && route.NeedsRetry() && route.Repeated == nil && hitsApp && placed == 1 && !s.Races()
-}
-
 // routesForRelays returns one route for each way out of the service that the orders do not take.
 func (r *Run) routesForRelays() (names []string) {
 	isTested := map[string]bool{}

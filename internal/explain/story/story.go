@@ -39,7 +39,9 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 		return explainAlarm(h, v)
 	}
 	allDestinations := h
-	h = history.At(h, faults.Server(v.Destination))
+	if h = history.At(h, faults.Server(v.Destination)); property == properties.NoGhostEvent {
+		h = withGhostNamed(h, v)
+	}
 	view, mistake := history.NewView(historyToExplain(h, v.Outcome)), history.ConsumerMistake{}
 	if v.State != nil && v.Outcome == "" { // the story is about the event that spoiled the state, if the history shows it
 		mistake = view.FindConsumerMistake()

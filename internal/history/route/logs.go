@@ -22,12 +22,28 @@ func (r *Route) findRecordsOfCopies(l Lesson) {
 		return !slices.Contains(repeated, e) && (!e.Verb.IsIdempotent() || !l.Again.hasChanged(e.Table))
 	})
 	for _, e := range lists.Keep(repeated, func(e manifest.Effect) bool { return !isAmount(e) }) {
+		if hasRecognizedCopy && auditNamePattern.MatchName(e.Table) {
+			s.once = slices.DeleteFunc(s.once, func(other manifest.Effect) bool { return other == e })
+		}
 		mayBeLog := hasRecognizedCopy || len(rows) > 1 && s.holdsRequest(e.Table, l)
 		// Where an amount is repeated too, the service is known to have the bug.
 		if mayBeLog && !slices.ContainsFunc(repeated, isAmount) || len(repeated) > 1 && s.notesKeyFirst(e.Table, l) {
 			s.isDoubtful[e.Table] = true
 		}
 	}
+}
+
+// isAuditTrail reports whether a table is named like a log, and not like one of requests, and gets its row together with a
+// change of the business.
+func isAuditTrail(table string, l Lesson) bool {
+	isOwn := func(row outboxrow.Change) bool { return row.Table == table }
+	return auditNamePattern.MatchName(table) && !recordNamePattern.MatchName(table) && slices.ContainsFunc(l.Commits, func(c Commit) bool {
+		return slices.ContainsFunc(c.Changes, isOwn) && slices.ContainsFunc(c.Changes, func(row outboxrow.Change) bool { return !isRecordTable(row.Table) })
+	})
+}
+
+func isRecordTable(table string) bool {
+	return recordNamePattern.MatchName(table) || auditNamePattern.MatchName(table) || outboxNamePattern.MatchName(table)
 }
 
 func (a Activity) hasChanged(table string) bool {

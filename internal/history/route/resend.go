@@ -106,13 +106,13 @@ func (r *Route) isOutboxOnly(table string) bool {
 func (r *Route) sortEffects(l Lesson) {
 	s := r.Resend
 	for _, e := range footprint.Learn(r.recordOf(l.Commits, nil))[""] {
-		isRecord := recordNamePattern.MatchName(e.Table) || auditNamePattern.MatchName(e.Table) || outboxNamePattern.MatchName(e.Table)
 		switch isOutbox := r.isOutboxOnly(e.Table); {
-		case e.Verb != manifest.Set && e.Verb != manifest.Delete && s.totals.ByEffect[manifest.Effect{Verb: e.Verb, Table: e.Table, Column: e.Column, Times: 1}] == 0:
-			// The request has taken it back itself.
+		case !e.Verb.IsIdempotent() && !(footprint.Totals{}).Lacks(e, s.totals): // the request has taken it back itself
 		case isOutbox && e.Verb == manifest.Insert && len(r.Effects) == 0: // a receiver that we do not see may recognize the second event
 			s.once, s.isDoubtful[e.Table] = append(s.once, e), true
-		case isOutbox, isRecord:
+		case e.Verb == manifest.Insert && isAuditTrail(e.Table, l): // a second row may report a change that did not happen
+			s.once, s.isDoubtful[e.Table] = append(s.once, e), true
+		case isOutbox, isRecordTable(e.Table):
 			s.awaited = append(s.awaited, e)
 		default:
 			s.once = append(s.once, e)

@@ -67,6 +67,12 @@ func resendRun(s TargetShape, route, ending string) Run {
 	return run
 }
 
+// WithoutRace returns the scenario in which the copies of a race come one after the other.
+func WithoutRace(s scenario.Scenario) scenario.Scenario {
+	s.Workload = s.Workload[0].Race
+	return s
+}
+
 // IsResendRun reports whether the named run sends a route's request again.
 func IsResendRun(name string) bool {
 	return slices.ContainsFunc(resendEndings(), func(ending string) bool { return strings.HasSuffix(name, ending) })

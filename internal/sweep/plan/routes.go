@@ -32,6 +32,14 @@ func RunsWith(s TargetShape, name string) []Run {
 // RunOfRoute returns the name of a [RouteRun].
 func RunOfRoute(route string) string { return routeRunPrefix + route }
 
+// DescribeRun returns what a sentence calls the named run, such as "batch run".
+func DescribeRun(name string) string {
+	if _, isRouteRun := RouteOfRun(name); isRouteRun {
+		return `run "` + name + `"`
+	}
+	return name + " run"
+}
+
 // RouteOfRun returns the route of one of the [RunsOfRoute].
 func RouteOfRun(name string) (route string, isRouteRun bool) {
 	for _, ending := range resendEndings() {
