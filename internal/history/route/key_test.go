@@ -1,10 +1,13 @@
 package route
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -94,4 +97,39 @@ func FuzzKeyOf(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestABusinessRowWithTheKeyIsStillJudged(t *testing.T) {
+	payment := func(kind, status string) outboxrow.Change {
+		return rowOf(kind, "payments", "1001", "ref", "key-1", "status", status)
+	}
+	created := commitOf(1, faults.App, payment(outboxrow.Insert, "created"))
+	sent := commitOf(2, faults.App, payment(outboxrow.Update, "sent"), rowOf(outboxrow.Insert, "outbox", "2001"))
+	l := withBackground(Lesson{Activity: Activity{Commits: []Commit{created, sent}}, Calls: []Call{{Token: "o1", AnsweredAt: 3}}})
+	r := mustLearn(t, l)
+	if err := r.LearnResend(l, requestWith("POST /payments", "", "Idempotency-Key: key-1"), manifest.Route{}); err != nil || r.Resend == nil {
+		t.Fatalf("the route is not sent again, with the error %v", err)
+	}
+	for want, commits := range map[string][]Commit{"set payments.status": {created}, "": {created, sent}} {
+		if found, _ := r.CountCopies(commits, nil); strings.Join(found.Missing, ", ") != want {
+			t.Errorf("after %d commits, %q is missing, want %q", len(commits), found.Missing, want)
+		}
+	}
+}
+
+func TestAnAuditRowCountsUnlessEachCopyGetsOne(t *testing.T) {
+	audit, plan := rowOf(outboxrow.Insert, "audit_log", "3001"), rowOf(outboxrow.Update, "plans", "1001", "status", "active")
+	second := rowOf(outboxrow.Insert, "audit_log", "3002")
+	for want, again := range map[string]Commit{"insert audit_log": commitOf(5, faults.App, plan, second), "": commitOf(5, faults.App, second)} {
+		l := withBackground(Lesson{Activity: Activity{Commits: []Commit{commitOf(1, faults.App, plan, audit)}}, Calls: []Call{{Token: "o1", AnsweredAt: 3}}})
+		l.EarlierRows, l.Again = []outboxrow.Change{rowOf(outboxrow.Insert, "plans", "1001", "status", "new")}, &Activity{Commits: []Commit{again}}
+		r := mustLearn(t, l)
+		if err := r.LearnResend(l, requestWith("POST /plans", "", "Idempotency-Key: key-1"), manifest.Route{}); err != nil {
+			t.Fatal(err)
+		}
+		found, _ := r.CountCopies(append(l.Commits, again), nil)
+		if strings.Join(found.Repeated, ", ") != want || !slices.Equal(found.Doubtful, found.Repeated) {
+			t.Errorf("the second copy gives %+v, want a doubt about %q", found, want)
+		}
+	}
 }

@@ -16,13 +16,14 @@ import (
 // This file turns a route into an order: a request that can be sent again and again, as batches, races and incidents need it.
 
 // MayRepeat reports whether each call may leave rows of its own before its answer. Orders get no retry, so a request that may
-// rely on one must do all its work in one commit.
+// rely on one must do all its work in one commit, with its outbox rows.
 func (r *Route) MayRepeat(l Lesson) bool {
 	writes := writesOf(l)
 	if r.First.Kind != outboxrow.Insert || r.HasLostOutput || len(r.Outputs) == 0 {
 		return false
 	}
-	if r.NeedsRetry() && (writes[0].commit != writes[len(writes)-1].commit || slices.ContainsFunc(r.Outputs, func(o Output) bool { return o.IsDirect })) {
+	isAtomic := r.hasOutboxTable() && !slices.ContainsFunc(writes, func(w write) bool { return w.commit != writes[0].commit })
+	if sendsItself := slices.ContainsFunc(r.Outputs, func(o Output) bool { return o.IsDirect }); r.NeedsRetry() && (!isAtomic || sendsItself) {
 		return false
 	}
 	return slices.ContainsFunc(writes, func(w write) bool {

@@ -2,7 +2,6 @@ package route
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
@@ -30,12 +29,8 @@ type Resend struct {
 	isDoubtful map[string]bool
 }
 
-var (
-	// recordNamePattern matches the tables in which a service notes the requests that it gets, and the work that it has yet to do.
-	recordNamePattern = lazyregexp.New(`(?i)idempoten|dedup|inbox|(^|_)(processed|received|incoming|seen)(_|$)|(web)?hook|attempt|session|cache|(^|_)(locks?|tokens?)$`)
-	// lookupPathPattern matches a call that changes nothing, although it is a POST.
-	lookupPathPattern = lazyregexp.New(`(?i)token|login|/o?auth2?\b|search|query|lookup|verif|validat|/check\b|quote|/rates?\b|estimate|calculat|preview|score|graphql`)
-)
+// recordNamePattern matches the tables in which a service notes the requests that it gets, and the work that it has yet to do.
+var recordNamePattern = lazyregexp.New(`(?i)idempoten|dedup|inbox|(^|_)(processed|received|incoming|seen)(_|$)|(web)?hook|attempt|session|cache|(^|_)(locks?|tokens?)$`)
 
 // LearnResend sets [Route.Resend] if a second copy of the request could do harm that a trial can see. Call it after [Route.Owe].
 func (r *Route) LearnResend(l Lesson, request manifest.Request, entry manifest.Route) error {
@@ -81,9 +76,12 @@ func lineOf(e manifest.Effect) string {
 	return e.String()
 }
 
+// unnamedRequest is an id that no row has.
+const unnamedRequest = "request-without-key"
+
 // recordOf describes the copies of the request as the deliveries of one event.
 func (r *Route) recordOf(commits []Commit, calls []footprint.Call) footprint.Record {
-	request := footprint.Event{ID: cmp.Or(r.Resend.Key.Value, "request-without-key"), OrderNames: []string{""}}
+	request := footprint.Event{ID: cmp.Or(r.Resend.Key.Value, unnamedRequest), OrderNames: []string{""}}
 	record := footprint.Record{Deliveries: []footprint.Delivery{{Event: request}}, Calls: calls, MachineNames: r.Resend.Background.MachineNames}
 	record.Commits = []footprint.Commit{{Changes: r.OldRows}}
 	for _, c := range commits {
@@ -105,7 +103,9 @@ func (r *Route) isOutboxOnly(table string) bool {
 // sortEffects divides the lesson's rows into the judged and the awaited ones.
 func (r *Route) sortEffects(l Lesson) {
 	s := r.Resend
-	for _, e := range footprint.Learn(r.recordOf(l.Commits, nil))[""] {
+	record := r.recordOf(l.Commits, nil)
+	record.Deliveries[0].ID = unnamedRequest // a business row may hold the key too, and would be taken for an inbox
+	for _, e := range footprint.Learn(record)[""] {
 		switch isOutbox := r.isOutboxOnly(e.Table); {
 		case !e.Verb.IsIdempotent() && !(footprint.Totals{}).Lacks(e, s.totals): // the request has taken it back itself
 		case isOutbox && e.Verb == manifest.Insert && len(r.Effects) == 0: // a receiver that we do not see may recognize the second event
@@ -118,6 +118,16 @@ func (r *Route) sortEffects(l Lesson) {
 			s.once = append(s.once, e)
 		}
 	}
+	// A row with the key under a unique index cannot repeat. Beside another effect, it may be no more than a record of that key.
+	if others := lists.Keep(s.once, func(e manifest.Effect) bool { return !s.storesKey(e, l) }); len(others) > 0 {
+		s.once = others
+	}
+}
+
+func (s *Resend) storesKey(e manifest.Effect, l Lesson) bool {
+	return e.Verb == manifest.Insert && s.Key.Value != "" && slices.ContainsFunc(l.rowsOf(l.Calls[0]), func(row outboxrow.Change) bool {
+		return row.Table == e.Table && slices.Contains(keysOf(row), s.Key.Value)
+	})
 }
 
 // ignoresSecondCopy is true only for a route with an output or an amount, for which a race is worth its trials.
@@ -131,36 +141,6 @@ func (r *Route) ignoresSecondCopy(l Lesson) bool {
 	}
 	hasWritten := slices.ContainsFunc(l.Again.Commits, func(c Commit) bool { return slices.ContainsFunc(c.Changes, isJudged) })
 	return !hasWritten && slices.ContainsFunc(l.rowsOf(l.Calls[0]), isJudged)
-}
-
-// CallOf returns a message as a call. The first destination has no name, so its kind stands for it.
-func CallOf(m Message) footprint.Call {
-	return footprint.Call{At: m.At, Destination: cmp.Or(m.Destination.Name, string(m.Destination.Kind)), Message: m.Message}
-}
-
-// callsOf returns what the request sends itself. Without a key, only an HTTP call counts: a second message or mail belongs to a
-// second order, but a provider may have paid for an attempt that then failed.
-func (r *Route) callsOf(l Lesson) (effects []manifest.Effect) {
-	counts, isKeyed := map[manifest.Effect]int{}, r.Resend.Key.Kind.IsSent()
-	for _, m := range l.Sent {
-		events := eventsIn(m)
-		if len(events) == 0 || !l.Background.followsRequests(events[0].eventType) && !m.isCallOfConsumer() {
-			continue
-		}
-		o := r.outputOf(events[0].eventType)
-		isOwn := events[0].isSentBy(l.Calls[0]) && (o == nil || o.IsDirect)
-		isLookup := m.Destination.takesCalls() && lookupPathPattern.MatchString(m.Topic)
-		// A job for a consumer that we see counts by that consumer's effects.
-		hasEnded := m.Destination.isFinal() || len(r.Effects) == 0
-		if isOfKeyed := isKeyed && hasEnded && (isOwn || m.isCallOfConsumer()); !isLookup && (isOfKeyed || isOwn && m.Destination.takesCalls()) {
-			counts[new(CallOf(m)).Effect()]++
-		}
-	}
-	for _, e := range slices.SortedFunc(maps.Keys(counts), func(a, b manifest.Effect) int { return strings.Compare(a.String(), b.String()) }) {
-		e.Times = counts[e]
-		effects = append(effects, e)
-	}
-	return effects
 }
 
 // Lines returns the value of the manifest's key once. It is nil for a nil Resend.
