@@ -189,6 +189,7 @@ func (p *incidentPlayer) sizeBacklog(ctx context.Context, w Worker, c *incidentC
 	}
 	if sized, note := c.Sized(p.pace); note != "" {
 		c.Scenario, c.entry.Notes = sized, append(c.entry.Notes, note)
+		c.entry.SmallerBacklog = c.Backlog()
 	}
 	return nil
 }

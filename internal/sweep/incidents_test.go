@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/known"
@@ -181,6 +182,32 @@ func TestIncidentsThatJudgeNothingDoNotPass(t *testing.T) {
 	in := &r.Options.Incidents[0]
 	in.Variants = slices.DeleteFunc(in.Variants, func(v incident.Variant) bool { return v.Name != "chosen" && v.Name != "third" })
 	wantEqual(t, "statuses", []string{statusesOf(execute(t, r))}, "unknown, unknown: unknown not_applicable")
+}
+
+func TestTheReportSaysThatABacklogWasMadeSmaller(t *testing.T) {
+	for perOrder, wantsLine := range map[time.Duration]bool{2 * time.Second: true, time.Millisecond: false} {
+		r, job := newIncidentRun(t, nil)
+		r.Options.Incidents[0].Variants = []incident.Variant{{Segment: incident.Segment{Workload: []scenario.Step{{Bulk: &scenario.Bulk{Orders: 500}}}}}}
+		recorded := job.answer
+		job.answer = func(c call) (a answer) {
+			if c.scenario.Workload[0].Bulk == nil {
+				return recorded(c)
+			}
+			orders, _ := c.scenario.Orders()
+			for _, order := range orders {
+				a.events = append(a.events, properties.Event{Seq: len(a.events) + 1, Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: order}})
+			}
+			a.events = append(a.events, properties.Event{Seq: len(orders) + 1, Kind: properties.KindDrain, At: time.Duration(len(orders)) * perOrder, Drain: &properties.Drain{}})
+			return a
+		}
+		var text strings.Builder
+		if err := report.WriteScreen(&text, execute(t, r), false); err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(text.String(), "more than 60 orders in story") != wantsLine {
+			t.Errorf("with %v for each order:\n%s", perOrder, &text)
+		}
+	}
 }
 
 func TestIncidentsStopAtTheFirstViolationIfAsked(t *testing.T) {

@@ -60,6 +60,8 @@ type Variant struct {
 	Orders *OrdersTaken `json:"orders,omitempty"`
 	// CatchUp is set if the outbox has worked off a backlog.
 	CatchUp *story.CatchUp `json:"catch_up,omitempty"`
+	// SmallerBacklog is the number of orders in the backlog, if the target is too slow for as many as the story has.
+	SmallerBacklog int `json:"smaller_backlog,omitempty"`
 	// Notes say what else the trial has shown, such as what became of poison events.
 	Notes []string `json:"notes,omitempty"`
 }

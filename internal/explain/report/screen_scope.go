@@ -129,6 +129,8 @@ func (r Result) untestedIncidents() (parts []string) {
 		for _, v := range in.Variants {
 			if v.Status == VariantNotApplicable || v.Status == VariantUnknown {
 				unjudged++
+			} else if v.SmallerBacklog > 0 {
+				parts = append(parts, "more than "+countWithNoun(v.SmallerBacklog, "order")+" in "+v.Name+", because the target would need too long for them")
 			}
 		}
 	}
