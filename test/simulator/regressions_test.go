@@ -88,3 +88,14 @@ func TestASimulatedStallBehindAClaimIsNoLoss(t *testing.T) {
 		t.Errorf("the verdict is %+v (%v), want a stall", v, err)
 	}
 }
+
+// The heartbeat puts the first pass in doubt. A forced redelivery in the repeat would leave the relay too little time for its poll.
+func TestASimulatedPassBesideAHeartbeatIsConfirmed(t *testing.T) {
+	d := ordinaryDraw()
+	d.pollEvery(10 * time.Minute)
+	d.Batch, d.Lease, d.LeaseTime, d.Redelivery, d.CellSeed = 1, LeaseInBroker, 5*time.Second, 20*time.Second, 77
+	d.Background.Heartbeat, d.Machine = 1500*time.Millisecond, Machine{Latency: 5 * time.Millisecond, StartTime: 20 * time.Second}
+	if v, err := d.simulate(t.Context(), t.TempDir(), nil); err != nil || v.Verdict != properties.Pass {
+		t.Errorf("the verdict is %+v (%v), want a pass", v, err)
+	}
+}

@@ -78,10 +78,13 @@ func (s state) repeatOnWorkingServers() (trial.Options, bool) {
 }
 
 func (s state) repeatKeepingLeases() (trial.Options, bool) {
-	o := s.last.Options
-	o.KeepsLeases, o.MoveTimeEarly = true, false
 	mayEndLease := func(e history.Event) bool { return e.Clock != nil && e.Clock.MayEndLease }
-	return o, s.last.hasPassed() && slices.ContainsFunc(s.last.History, mayEndLease)
+	if !s.last.hasPassed() || !slices.ContainsFunc(s.last.History, mayEndLease) {
+		return trial.Options{}, false
+	}
+	o := s.proofOptions(s.last) // it may overrule a pass
+	o.KeepsLeases = true
+	return o, true
 }
 
 func (s state) repeatBeyondTimer() (trial.Options, bool) {
