@@ -28,12 +28,14 @@ func (p Pace) CanProbeOnClock(d time.Duration, room ClockRoom) bool {
 	return room.CanElapse(d) || isWorthManySteps && room.LongestStep >= d/maxQuickSteps
 }
 
-// MayLeaseHoldBack reports whether the end of a lease could decide the verdict by bringing what is missing. It cannot while a fault
-// lasts, or once a restart has been needed.
+// MayLeaseHoldBack reports whether the end of a lease could decide the verdict by bringing a role back to its work. It cannot while a
+// fault lasts, or once a restart has been needed.
 func (p Pace) MayLeaseHoldBack() bool {
 	f := p.fold
 	wasRestarted := slices.ContainsFunc(f.inquiries, func(q *inquiry) bool { return q.find(history.ProbeRestart) != nil })
-	return f.ledgers.isAnythingMissing() && len(f.health.firedAtByActiveFault) == 0 && !wasRestarted
+	// A relay may stall between a publish and its mark. Only the next order would then be missing.
+	hasWork := f.ledgers.isAnythingMissing() || f.ledgers.pending != nil && !f.ledgers.isNothingPending()
+	return hasWork && len(f.health.firedAtByActiveFault) == 0 && !wasRestarted
 }
 
 // ShortestUsualStep returns the steps that a time probe can afford throughout, so that a lease is renewed in time.

@@ -31,3 +31,13 @@ func TestALongStepDoesNotFallIntoAConsumersWork(t *testing.T) {
 		}
 	}
 }
+
+func TestALeaseMayHoldBackARowThatIsOnlyPending(t *testing.T) {
+	for pending, want := range map[int64]bool{0: false, 1: true} {
+		f := New(nil)
+		f.ledgers.pending = &pending
+		if got := f.Pace().MayLeaseHoldBack(); got != want {
+			t.Errorf("with %d pending rows: got %t", pending, got)
+		}
+	}
+}
