@@ -43,6 +43,8 @@ type (
 	StateRows        = history.StateRows   // the result of one state query
 	Backlog          = history.Backlog     // what the broker still holds for a consumer
 	Slot             = history.Slot        // a replication slot
+	Resent           = history.Resent      // what the copies of a route's request have done
+	KeyKind          = history.KeyKind     // what shows that two requests are the same
 	Restart          = history.Restart     // what a server had lost when it came back from a restart
 	Loss             = loss.Loss           // one thing that a server has lost
 	LossReport       = loss.Report         // all that a server has lost
@@ -149,6 +151,7 @@ const (
 	LedgerCommits      = history.LedgerCommits
 	LedgerDeadLetters  = history.LedgerDeadLetters
 	LedgerGivenUp      = history.LedgerGivenUp
+	LedgerResent       = history.LedgerResent
 	LedgerRestart      = history.LedgerRestart
 	LedgerOverlooked   = history.LedgerOverlooked
 	LedgerControl      = history.LedgerControl

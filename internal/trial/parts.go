@@ -171,7 +171,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		t.drain.CannotBeJudged = func(events []properties.Event, _ bool) bool { return isEnough(events) }
 	}
 	t.workload = workload.New(workload.Config{
-		AwaitAppRecovery: t.cluster.AwaitAppRecovery, Operations: l.Target.Operations, PublisherRole: l.PublisherRole(),
+		AwaitAppRecovery: t.cluster.AwaitAppRecovery, AwaitWorkOfRequest: t.sender.restAndCount, Operations: l.Target.Operations, PublisherRole: l.PublisherRole(),
 		Scenario: t.scenario, Limits: t.limits, WaitForFirstPoll: t.options.WaitForFirstPoll || !t.limits.HasFaults || l.Target.Relay.Every > 0,
 		PendingQuery: l.Target.Pending, CommitStyle: j.commitStyle, Progress: progress, Drain: t.drain, OnWork: t.options.OnWork, DB: t.db, Board: t.proxyBoard,
 		Instances: g, Health: t.health, Recorder: t.recorder, Ledgers: t.ledgers, Commits: t.commitLog, Connections: t.connections,

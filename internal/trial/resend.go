@@ -110,10 +110,7 @@ func (s *sender) passUntilFinished(ctx context.Context, d time.Duration) (hasPas
 // pass lets d pass on the service's clock, unless isOver ends that early. That function may be nil. The real clock gets only seconds.
 func (s *sender) pass(ctx context.Context, d time.Duration, isOver func() (bool, error)) (hasPassed bool, _ error) {
 	if d > route.MinRestTime {
-		if !s.trial.skipper.CanProbe(ctx, d) {
-			return false, nil
-		}
-		return true, s.trial.skipper.Pass(ctx, d, isOver)
+		return s.skip(ctx, d, isOver)
 	}
 	const steps = 5
 	for end := s.Elapsed() + d; s.Elapsed() < end; {
@@ -127,7 +124,25 @@ func (s *sender) pass(ctx context.Context, d time.Duration, isOver func() (bool,
 	return true, nil
 }
 
+// skip passes the time in parts, because a server with forked workers or heartbeats bears only short steps.
+func (s *sender) skip(ctx context.Context, d time.Duration, isOver func() (bool, error)) (hasPassed bool, _ error) {
+	const longestPart = 5 * time.Minute
+	for left := d; left > 0 && (isOver == nil || !s.isFinished); left -= longestPart {
+		// The skipper goes by the last reading of the broker and of the open transactions.
+		if err := s.trial.drain.ReadLedgers(ctx); err != nil || !s.trial.skipper.CanProbe(ctx, min(left, longestPart)) {
+			return false, err
+		}
+		if err := s.trial.skipper.Pass(ctx, min(left, longestPart), isOver); err != nil {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
 func (s *sender) restAndCount(ctx context.Context) error {
+	if s == nil {
+		return nil
+	}
 	if err := s.count(ctx); err != nil || s.isFinished && s.trial.options.Origins != nil { // such a trial is on the real clock, and is not judged
 		return err
 	}

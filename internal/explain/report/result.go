@@ -34,7 +34,7 @@ type Result struct {
 	// Routes lists the routes that owe something, if the manifest has the key requests. SilentRoutes names the other writes.
 	Routes       []Route  `json:"routes,omitempty"`
 	SilentRoutes []string `json:"silent_routes,omitempty"`
-	// HasNoOrder means that no route can be repeated, so that batches and races were left out.
+	// HasNoOrder means that no route can be repeated, so that batches and overlapping orders were left out.
 	HasNoOrder bool `json:"no_order,omitempty"`
 	// Operations lists the operations of the target, beginning with place. The results of older releases lack it.
 	Operations []Operation `json:"operations,omitempty"`

@@ -283,7 +283,9 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 	case noTimeout:
 		cause.Mend = strings.TrimSpace(cause.Mend + " " + t.silentClientAdvice())
 	case noOutboxRow:
-		if pending := t.ledgers.pendingCount; pending != nil && *pending > 0 && c.probes.cameWithNextOrder() {
+		if (resentChecks{t}).servedRetry() > 0 { // a retry that finishes the work needs no outbox
+			*cause = retrySkippedCause()
+		} else if pending := t.ledgers.pendingCount; pending != nil && *pending > 0 && c.probes.cameWithNextOrder() {
 			*cause = noFallbackPoll() // the event has waited in the database, such as in a log behind a cursor
 		} else if (jobChecks{c.publisher, c.consumer}).endedWithoutOutboxRow() {
 			*cause = jobWithoutEvent()

@@ -30,8 +30,7 @@ func (c resentChecks) causeRules() (rules []causeRule) {
 			"Mark the job as done in the same transaction as its effect."},
 		history.ServedWithoutWork: {"served-before-work", "The sender gets a success, so it does not try again, and nothing else finishes the work.",
 			"Answer with an error unless the work has committed, or is stored as a job that is retried."},
-		history.RetrySkipped: {"retry-skipped", "The first attempt records the key before its work is done, so the retry is taken for a duplicate.",
-			"Record the key in the same transaction as the effects, or let a retry go on from where the first attempt has stopped."},
+		history.RetrySkipped: retrySkippedCause(),
 		history.RetryRefused: {"key-never-released", "The first attempt leaves its key as taken, so each retry is refused, and the work stays undone.",
 			"Record the key in the same transaction as the effects, or let a retry take over a claim that has expired."},
 	}
@@ -42,6 +41,28 @@ func (c resentChecks) causeRules() (rules []causeRule) {
 	return append(rules, causeRule{properties.RepeatsHaveAKey, func() bool { return c.trace.isAboutCopies() }, Cause{"retry-repeats-call",
 		"The request's call is made again for a retry, and the receiver cannot tell it from a new one.",
 		"Send an Idempotency-Key that each attempt repeats. Take it from the client's own key, or from a row that the retry finds again."}})
+}
+
+func retrySkippedCause() Cause {
+	return Cause{"retry-skipped", "The first attempt records the key before its work is done, so the retry is taken for a duplicate.",
+		"Record the key in the same transaction as the effects, or let a retry go on from where the first attempt has stopped."}
+}
+
+// servedRetry returns the number of the copy with a key that has got the first success, from 0. It is 0 too if there is none.
+func (c resentChecks) servedRetry() int {
+	v := c.trace.whole
+	if r := v.Resent(); r == nil || !r.KeyKind.IsSent() {
+		return 0
+	}
+	return max(0, slices.IndexFunc(v.AnswersToCopies(), history.IsServed))
+}
+
+// retrySentence says that the sender has tried again, in the story of a lost event. It may be empty.
+func (c resentChecks) retrySentence() string {
+	if i := c.servedRetry(); i > 0 {
+		return c.describeCopy(i, c.trace.whole.AnswersToCopies()[i])
+	}
+	return ""
 }
 
 // sentences says what became of each copy, and what is wrong in the end.

@@ -55,7 +55,7 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 	d := diagram{t, c.consumer, c.errors.serverError}
 	actions := d.actions()
 	n := narrator{t, c, v.Summary}
-	sentences := []string{n.orderSentence(), c.operation.raceSentence(), n.faultSentence(actions, d.processActions()), c.poison.sentence(), c.errors.sentence(), n.outcomeSentence(), n.missingEventSentence(), t.elsewhereSentence(), n.otherLossesSentence(), c.consumer.copiesSentence(), c.rows.sentence(), c.probes.sentence(t.owingRole), alarmSentence(t)}
+	sentences := []string{n.orderSentence(), c.operation.raceSentence(), n.faultSentence(actions, d.processActions()), c.poison.sentence(), c.errors.sentence(), resentChecks{t}.retrySentence(), n.outcomeSentence(), n.missingEventSentence(), t.elsewhereSentence(), n.otherLossesSentence(), c.consumer.copiesSentence(), c.rows.sentence(), c.probes.sentence(t.owingRole), alarmSentence(t)}
 	if t.isAboutCopies() {
 		sentences = resentChecks{t}.sentences(n, n.faultSentence(actions, d.processActions()))
 	}

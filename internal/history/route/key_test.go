@@ -75,6 +75,17 @@ func TestOnlyTheListedEffectsAreCounted(t *testing.T) {
 	}
 }
 
+func TestAListedEffectMustExist(t *testing.T) {
+	request := requestWith("POST /orders", "", "Idempotency-Key: k1")
+	for line, wantsError := range map[string]bool{"insert ordres": true, "insert orders": false, "insert outbox": false} {
+		r := mustLearn(t, shopLesson(1))
+		err := r.LearnResend(shopLesson(1), request, manifest.Route{Once: []string{line}})
+		if (err != nil) != wantsError || err == nil && !slices.Equal(r.Resend.Lines(), []string{line}) {
+			t.Errorf("once: [%s] gives %q and the error %v", line, r.Resend.Lines(), err)
+		}
+	}
+}
+
 func TestASecondCopyThatIsIgnoredShowsAKey(t *testing.T) {
 	for want, again := range map[history.KeyKind]Activity{history.ObservedKey: {}, "": shopLesson(1).Activity} {
 		l := shopLesson(1)

@@ -23,7 +23,7 @@ func (r *Route) findRecordsOfCopies(l Lesson) {
 	})
 	for _, e := range lists.Keep(repeated, func(e manifest.Effect) bool { return !isAmount(e) }) {
 		if hasRecognizedCopy && auditNamePattern.MatchName(e.Table) {
-			s.once = slices.DeleteFunc(s.once, func(other manifest.Effect) bool { return other == e })
+			s.once, s.awaited = slices.DeleteFunc(s.once, func(other manifest.Effect) bool { return other == e }), append(s.awaited, e)
 		}
 		mayBeLog := hasRecognizedCopy || len(rows) > 1 && s.holdsRequest(e.Table, l)
 		// Where an amount is repeated too, the service is known to have the bug.

@@ -2,6 +2,7 @@ package route
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
 // This file learns what a request may do only once, however often it is sent.
@@ -45,29 +47,37 @@ func (r *Route) LearnResend(l Lesson, request manifest.Request, entry manifest.R
 	if key.Kind == "" && entry.Key == "" && r.ignoresSecondCopy(l) {
 		s.Key.Kind = history.ObservedKey
 	}
-	if s.Key.Kind == "" {
-		s.once = nil
+	if s.once = append(s.once, r.callsOf(l)...); s.Key.Kind.IsSent() {
+		r.findRecordsOfCopies(l)
 	}
-	s.once = append(s.once, r.callsOf(l)...)
 	if entry.Once != nil {
-		r.keepListedEffects(entry.Once)
+		err = r.judgeListedEffects(entry.Once)
+	}
+	if s.Key.Kind == "" {
+		s.once = lists.Keep(s.once, isCall)
 	}
 	if len(s.once) == 0 {
 		r.Resend = nil
-	} else if s.Key.Kind.IsSent() {
-		r.findRecordsOfCopies(l)
 	}
-	return nil
+	return err
 }
 
-func (r *Route) keepListedEffects(listed []string) {
-	r.Resend.once = lists.Keep(r.Resend.once, func(e manifest.Effect) bool {
-		isListed := slices.Contains(listed, lineOf(e))
-		if !isListed {
-			r.LeftOut = lists.AppendNew(r.LeftOut, lineOf(e)+", which its key once does not list")
+// judgeListedEffects puts the manifest's key once in the place of what was learned.
+func (r *Route) judgeListedEffects(listed []string) error {
+	s := r.Resend
+	isListed := func(e manifest.Effect) bool { return slices.Contains(listed, lineOf(e)) }
+	for _, e := range lists.Keep(s.once, func(e manifest.Effect) bool { return !isListed(e) }) {
+		r.LeftOut = lists.AppendNew(r.LeftOut, lineOf(e)+", which is not listed under once")
+	}
+	all := &Resend{once: slices.Concat(s.once, s.awaited)}
+	s.once, s.awaited = lists.Keep(all.once, isListed), slices.DeleteFunc(s.awaited, isListed)
+	for _, line := range listed {
+		// What a request sends counts only with a key.
+		if isKnown := slices.Contains(all.Lines(), line); !isKnown && s.Key.Kind != "" {
+			return fmt.Errorf("once lists %q, which the request did not do; %s", line, yamlfile.SuggestName(line, all.Lines()))
 		}
-		return isListed
-	})
+	}
+	return nil
 }
 
 // lineOf leaves out the value and the count, which depend on the request's data.
@@ -120,7 +130,7 @@ func (r *Route) sortEffects(l Lesson) {
 	}
 	// A row with the key under a unique index cannot repeat. Beside another effect, it may be no more than a record of that key.
 	if others := lists.Keep(s.once, func(e manifest.Effect) bool { return !s.storesKey(e, l) }); len(others) > 0 {
-		s.once = others
+		s.once, s.awaited = others, append(s.awaited, lists.Keep(s.once, func(e manifest.Effect) bool { return s.storesKey(e, l) })...)
 	}
 }
 

@@ -190,7 +190,7 @@ func (f *finder) addMissing() {
 	for _, name := range slices.Sorted(maps.Keys(f.run.Target.Routes)) {
 		isFound := slices.ContainsFunc(found.Judged, func(r *trial.Route) bool { return r.Name == name }) ||
 			slices.ContainsFunc(found.Unjudged, func(u sweep.UnjudgedRoute) bool { return u.Name == name })
-		if entry := f.run.Target.Routes[name]; !isFound && len(linesOf(entry)) > 0 && !entry.IsTurnedOff() {
+		if entry := f.run.Target.Routes[name]; !isFound && isTested(entry) {
 			found.Unjudged = append(found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: f.whyMissing(name)})
 		}
 	}
@@ -203,6 +203,10 @@ func (f *finder) addMissing() {
 			found.Doubts = append(found.Doubts, name+" has failed"+f.failureByName[name])
 		}
 	}
+}
+
+func isTested(entry manifest.Route) bool {
+	return len(entry.Owes) > 0 || len(entry.Once) > 0 && !entry.IsTurnedOff() && entry.Key != manifest.NoKey
 }
 
 func (f *finder) whyMissing(name string) string {

@@ -87,7 +87,7 @@ func resendPlan(rec Recording, o Options) RunPlan {
 	}
 	o.HasSingleOrder, o.UsesChains, o.SharesStarts = true, false, false
 	run, shape := parseForOptions(rec, o), o.RouteByName[rec.Run.Scenario.Route]
-	d, exchanges := newCellBuilder(run, o), run.exchangesOfFirstCopy(!shape.HasOutputs)
+	d, exchanges := newCellBuilder(run, o), run.exchangesOfFirstCopy(shape)
 	if !shape.Key.IsSent() { // until its first call, the request has done nothing that a second order would not do too
 		exchanges = exchanges[max(0, slices.IndexFunc(exchanges, (*history.Exchange).IsPublish)):]
 	}
@@ -103,14 +103,21 @@ func resendPlan(rec Recording, o Options) RunPlan {
 	return RunPlan{Recording: rec, Cells: WithoutChains(d.cells...)}
 }
 
-// exchangesOfFirstCopy returns the app's work until its first answer. With withLaterWork, it adds the writes of all programs that
-// follow, because a route without an output has no other run.
-func (r *parsedRun) exchangesOfFirstCopy(withLaterWork bool) history.Exchanges {
-	calls := r.traffic.View.Calls
+// exchangesOfFirstCopy returns the app's work until its first answer, and for a request with a key the commits of the jobs that follow.
+// The route's own run has those of its relay, and of the consumers of its events.
+func (r *parsedRun) exchangesOfFirstCopy(shape RouteShape) history.Exchanges {
+	v, isCommitOfJob := r.traffic.View, map[*history.Event]bool{}
+	for _, tx := range v.Commits() {
+		x := tx.CommittedBy
+		isBeforeSecond := x.First != nil && (len(v.Calls) == 1 || x.First.Seq < v.Calls[1].Seq)
+		if !isBeforeSecond || x.First.Seq < v.Calls[0].Seq || !shape.Key.IsSent() {
+			continue
+		}
+		isOfJob := slices.ContainsFunc(tx.Rows, func(row history.Changed) bool { return !slices.Contains(v.Trial.KnownOutbox(), row.Table) })
+		isCommitOfJob[x.First] = isOfJob && (x.Role() != faults.Consumer || !shape.HasOutputs)
+	}
 	return lists.Keep(r.exchanges, func(e *history.Exchange) bool {
-		isBeforeSecond := len(calls) == 1 || e.First.Seq < calls[1].Seq
-		isLaterWork := withLaterWork && e.First.Seq > calls[0].Seq && isBeforeSecond
-		return e.IsWork() && !isSessionSetup(e) && (r.isOfFirstRequest(e) || isLaterWork && e.CommitsWork)
+		return isCommitOfJob[e.First] || e.IsWork() && !isSessionSetup(e) && r.isOfFirstRequest(e)
 	})
 }
 

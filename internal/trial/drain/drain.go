@@ -112,6 +112,12 @@ func (d *Drain) WaitAtEnd(ctx context.Context) (record properties.Drain, complet
 	return o.Drain, o.IsComplete, err
 }
 
+// ReadLedgers adds new readings to the history, outside of a wait.
+func (d *Drain) ReadLedgers(ctx context.Context) error {
+	_, err := d.Health.Uptime.TryUse(ctx, func(ctx context.Context) error { return d.readLedgers(ctx, true) })
+	return err
+}
+
 // AwaitEvent waits until the order's event is published and the relay is idle again, or until the relay seems to hold
 // the event back. The function blockedByCaller reports whether the relay is waiting for the caller, which also ends
 // the wait.

@@ -28,8 +28,13 @@ func (w *Workload) SendAgain(ctx context.Context, order string) error {
 // sendAgainIfDue leaves out the copy that follows a success, if that copy would be a second order, or would finish the work that
 // a fault has interrupted. A real sender would not be there to do that.
 func (w *Workload) sendAgainIfDue(ctx context.Context, order string) error {
-	if w.IsServed() && (w.Limits.HasFaults || w.Commits.Route.Route.KeyKind() == "") {
-		return nil
+	if w.IsServed() {
+		if w.Limits.HasFaults || w.Commits.Route.Route.KeyKind() == "" {
+			return nil
+		}
+		if err := w.AwaitWorkOfRequest(ctx); err != nil { // so the recording shows that work as a trial with a fault has it
+			return err
+		}
 	}
 	return w.SendAgain(ctx, order)
 }

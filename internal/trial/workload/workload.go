@@ -38,6 +38,8 @@ type Config struct {
 	StepDelay time.Duration
 	// AwaitAppRecovery gives the app the time to drop its connections to an old primary.
 	AwaitAppRecovery func(ctx context.Context, patience time.Duration) error
+	// AwaitWorkOfRequest waits for what follows the answer to a route's request.
+	AwaitWorkOfRequest func(context.Context) error
 	// PendingQuery is the manifest's `pending` query, from which the workload learns the name of the outbox table.
 	// The query may be empty.
 	PendingQuery string

@@ -44,7 +44,7 @@ func isUndisturbed(f *facts.Facts) bool {
 }
 
 func judgeOwners(f *facts.Facts) (r Finding) {
-	if !f.Trial.Contest && !isUndisturbed(f) {
+	if hasSecondCopy := f.Whole.Resent() != nil; hasSecondCopy || !f.Trial.Contest && !isUndisturbed(f) { // each copy may send its own
 		return Finding{NotApplicable: true}
 	}
 	if f.Trial.Contest || f.Trial.Slow {
