@@ -97,6 +97,17 @@ func TestASecondCopyThatIsIgnoredShowsAKey(t *testing.T) {
 	}
 }
 
+func TestAUniqueIndexNeedsNoRace(t *testing.T) {
+	for want, body := range map[history.KeyKind]string{history.ObservedKey: `{"ref":"other"}`, "": `{"ref":"order-a"}`} {
+		l := shopLesson(1)
+		l.Again, l.Commits[0].Changes[0] = &Activity{}, rowOf(outboxrow.Insert, "orders", "1001", "ref", "order-a")
+		r := mustLearn(t, l)
+		if err := r.LearnResend(l, requestWith("POST /orders", body), manifest.Route{}); err != nil || r.KeyKind() != want {
+			t.Errorf("for %s, the kind is %q and the error %v, want %q", body, r.KeyKind(), err, want)
+		}
+	}
+}
+
 func FuzzKeyOf(f *testing.F) {
 	f.Add("POST /webhooks/a?txn_id=1", `{"id":"evt_1","type":"paid"}`, "Stripe-Signature: x")
 	f.Add("POST /a", "idempotency_key=%zz&=", ": ")

@@ -44,7 +44,7 @@ func (r *Route) LearnResend(l Lesson, request manifest.Request, entry manifest.R
 	r.Resend = s
 	s.totals = r.totalsOf(l.Commits)
 	r.sortEffects(l)
-	if key.Kind == "" && entry.Key == "" && r.ignoresSecondCopy(l) {
+	if key.Kind == "" && entry.Key == "" && r.ignoresSecondCopy(l, request) {
 		s.Key.Kind = history.ObservedKey
 	}
 	if s.once = append(s.once, r.callsOf(l)...); s.Key.Kind.IsSent() {
@@ -141,7 +141,7 @@ func (s *Resend) storesKey(e manifest.Effect, l Lesson) bool {
 }
 
 // ignoresSecondCopy is true only for a route with an output or an amount, for which a race is worth its trials.
-func (r *Route) ignoresSecondCopy(l Lesson) bool {
+func (r *Route) ignoresSecondCopy(l Lesson, request manifest.Request) bool {
 	isJudged := func(row outboxrow.Change) bool {
 		return slices.ContainsFunc(r.Resend.once, func(e manifest.Effect) bool { return e.Table == row.Table })
 	}
@@ -149,8 +149,19 @@ func (r *Route) ignoresSecondCopy(l Lesson) bool {
 	if isWorthARace := mayRepeat && (len(r.Outputs) > 0 || r.Resend.HasAmount()); l.Again == nil || !isWorthARace {
 		return false
 	}
+	if r.hasUniqueValueOf(request, l) { // a unique index decides the race
+		return false
+	}
 	hasWritten := slices.ContainsFunc(l.Again.Commits, func(c Commit) bool { return slices.ContainsFunc(c.Changes, isJudged) })
 	return !hasWritten && slices.ContainsFunc(l.rowsOf(l.Calls[0]), isJudged)
+}
+
+// hasUniqueValueOf reports whether the deciding row is new, and has a text of the request under a unique index.
+func (r *Route) hasUniqueValueOf(request manifest.Request, l Lesson) bool {
+	sent := event{fields: fieldsOf(request)}
+	return slices.ContainsFunc(l.rowsOf(l.Calls[0]), func(row outboxrow.Change) bool {
+		return row.Adds() && changeOf(row) == r.First && slices.ContainsFunc(keysOf(row), func(key string) bool { return !isNumber(key) && sent.has(key) })
+	})
 }
 
 // Lines returns the value of the manifest's key once. It is nil for a nil Resend.
