@@ -172,7 +172,8 @@ func TestTheShardsOfIncidentsJoinToTheWholeRun(t *testing.T) {
 	}
 	whole, _ := newIncidentRun(t, answers)
 	merged, err := report.Merge(parts, []string{"1", "2"})
-	if want := statusesOf(execute(t, whole)); err != nil || statusesOf(merged) != want || parts[0].Points.Exercised != 3 || parts[1].Verdict != properties.Pass {
+	isSplitRight := parts[0].Points.Exercised == 3 && parts[1].Verdict == properties.Pass
+	if want := statusesOf(execute(t, whole)); err != nil || statusesOf(merged) != want || !isSplitRight {
 		t.Errorf("the shards %s and %s join to %s (%v), want %s", statusesOf(parts[0]), statusesOf(parts[1]), statusesOf(merged), err, want)
 	}
 }

@@ -155,7 +155,8 @@ func (w Worker) RunInParallel(ctx context.Context, n int, do func(context.Contex
 
 // SupportsScenario implements [triage.Executor].
 func (w Worker) SupportsScenario(s scenario.Scenario) bool {
-	return s.Validate() == nil && CheckScenario(s, w.run.Target) == nil && w.run.whyRouteDoesNotFit(s) == "" && !w.run.lacksRetry(s)
+	isValid := s.Validate() == nil && CheckScenario(s, w.run.Target) == nil
+	return isValid && w.run.whyRouteDoesNotFit(s) == "" && !w.run.lacksRetry(s)
 }
 
 // BudgetSpent implements [triage.Executor].

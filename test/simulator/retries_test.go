@@ -111,12 +111,11 @@ func (c *copies) judge(learned *route.Route) (history.ResentBug, error) {
 		events[i].Seq = i + 1
 	}
 	bug, isHarmed := history.NewView(events).FindResentBug(), c.credits != 1 && c.Key != ""
-	// Only the first copy of a trial shows that a table with an unusual name may be a log.
-	mayWarn := c.Log == "callbacks" && c.Key != ""
+	isAllowedWarning := !bug.IsSure && c.Log == "callbacks" && c.Key != "" // a log with an unusual name may as well be an effect
 	switch {
 	case (len(found.Unkeyed) > 0) != (c.charges > 1 && c.Charge == ChargeWithoutKey):
 		return bug, fmt.Errorf("after %d charges, the repeats without a key are %q", c.charges, found.Unkeyed)
-	case !isHarmed && bug.Kind != history.NoResentBug && (bug.IsSure || !mayWarn):
+	case !isHarmed && bug.Kind != history.NoResentBug && !isAllowedWarning:
 		return bug, fmt.Errorf("a false alarm: %+v", bug)
 	case isHarmed && (bug.Kind == history.NoResentBug || bug.IsMissing() != (c.credits == 0)):
 		return bug, fmt.Errorf("after %d credits, the finding is %+v", c.credits, bug)

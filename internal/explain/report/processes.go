@@ -47,7 +47,8 @@ func UnjudgedProcessLines(r Result) (lines []string) {
 // isKeptByStandIn reports whether a property has passed with none of the user's consumers, and no request with a sure key.
 func (r Result) isKeptByStandIn(p Property) bool {
 	hasKey := slices.ContainsFunc(r.Routes, func(x Route) bool { return x.Key == history.SureKey })
-	return r.lacksOwnConsumer() && !hasKey && p.Name == properties.AppliedOnce && p.Verdict == properties.Pass
+	isUntested := r.lacksOwnConsumer() && !hasKey
+	return isUntested && p.Name == properties.AppliedOnce && p.Verdict == properties.Pass
 }
 
 // showVerdictOf is [Property.showVerdict] for one of the result's properties.

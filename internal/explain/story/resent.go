@@ -91,7 +91,7 @@ func (c resentChecks) describeCopy(index int, answer *history.Event) string {
 	var did []string
 	for _, tx := range v.Commits() {
 		x := tx.CommittedBy
-		if x.ArrivedFrom(faults.App) && x.Instance() == call.Call.Instance && call.Seq < x.First.Seq && x.First.Seq < answer.Seq {
+		if isOwn := x.ArrivedFrom(faults.App) && x.Instance() == call.Call.Instance; isOwn && call.Seq < x.First.Seq && x.First.Seq < answer.Seq {
 			did = append(did, history.DescribeChanges(tx.Commit))
 		}
 	}

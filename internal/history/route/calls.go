@@ -44,14 +44,15 @@ func (r *Route) mustNotRepeat(m Message, l Lesson) bool {
 		return false
 	}
 	o, isOfApp := r.outputOf(events[0].eventType), m.Program == faults.App && l.Background.followsRequests(events[0].eventType)
-	isDirect := isOfApp && l.Calls[0].isOpenAt(m.At) && (o == nil || o.IsDirect)
+	isRelayed := o != nil && !o.IsDirect
+	isDirect, hasNoRow := isOfApp && l.Calls[0].isOpenAt(m.At) && !isRelayed, isOfApp && !r.hasOutboxTable()
 	switch {
 	case !r.Resend.Key.Kind.IsSent():
 		return isDirect && m.Destination.takesCalls()
 	case !m.Destination.isFinal() && len(r.Effects) > 0: // a job counts by the effects of its consumer
 		return false
 	}
-	return isDirect || m.isCallOfConsumer() || isOfApp && !r.hasOutboxTable()
+	return isDirect || m.isCallOfConsumer() || hasNoRow
 }
 
 // hasOutboxTable is false if the outputs wait only in a business row, or in memory.

@@ -159,7 +159,8 @@ func (r *Route) addDecision(d *decider, e event, row *write, call Call, earlier 
 	} else {
 		due, first, isFound = d.decideByTime(e, isDirect)
 	}
-	mayBeLookup := isDirect && e.Destination.takesCalls() && (!e.hasTypeField || e.hasIdempotencyKey())
+	isPlainEvent := e.hasTypeField && !e.hasIdempotencyKey()
+	mayBeLookup := isDirect && e.Destination.takesCalls() && !isPlainEvent
 	switch {
 	case !isFound:
 		o.Due = append(o.Due, Decision{})

@@ -27,7 +27,7 @@ func (r *Route) findRecordsOfCopies(l Lesson) {
 		}
 		mayBeLog := hasRecognizedCopy || len(rows) > 1 && s.holdsRequest(e.Table, l)
 		// Where an amount is repeated too, the service is known to have the bug.
-		if mayBeLog && !slices.ContainsFunc(repeated, isAmount) || len(repeated) > 1 && s.notesKeyFirst(e.Table, l) {
+		if isFirstNote := len(repeated) > 1 && s.notesKeyFirst(e.Table, l); isFirstNote || mayBeLog && !slices.ContainsFunc(repeated, isAmount) {
 			s.isDoubtful[e.Table] = true
 		}
 	}

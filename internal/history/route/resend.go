@@ -107,7 +107,8 @@ func (r *Route) totalsOf(commits []Commit) footprint.Totals {
 
 // isOutboxOnly is false for a table whose rows exist for their own sake, although a relay takes them too.
 func (r *Route) isOutboxOnly(table string) bool {
-	return slices.Contains(r.Outbox, table) && (table != r.First.Table || outboxNamePattern.MatchName(table) || queueNamePattern.MatchName(table))
+	isNamedSo := outboxNamePattern.MatchName(table) || queueNamePattern.MatchName(table)
+	return slices.Contains(r.Outbox, table) && (table != r.First.Table || isNamedSo)
 }
 
 // sortEffects divides the lesson's rows into the judged and the awaited ones.

@@ -206,7 +206,8 @@ func (f *finder) addMissing() {
 }
 
 func isTested(entry manifest.Route) bool {
-	return len(entry.Owes) > 0 || len(entry.Once) > 0 && !entry.IsTurnedOff() && entry.Key != manifest.NoKey
+	isResent := len(entry.Once) > 0 && !entry.IsTurnedOff() && entry.Key != manifest.NoKey
+	return len(entry.Owes) > 0 || isResent
 }
 
 func (f *finder) whyMissing(name string) string {

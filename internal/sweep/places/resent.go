@@ -51,7 +51,8 @@ func stepsOfResent(v *history.View, bug history.ResentBug) (effect *history.Exch
 	effect = all[at]
 	isRecord := func(x *history.Exchange) bool {
 		isWrite := x.Writes() || x.Server() != faults.Postgres && x.HasVisibleEffect()
-		return x.Instance() == effect.Instance() && isWrite && !x.EndsTx() && !x.IsPublish()
+		isStatement := !x.EndsTx() && !x.IsPublish()
+		return x.Instance() == effect.Instance() && isWrite && isStatement
 	}
 	switch {
 	case bug.IsMissing():

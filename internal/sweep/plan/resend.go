@@ -117,14 +117,16 @@ func (r *parsedRun) exchangesOfFirstCopy(shape RouteShape) history.Exchanges {
 		isCommitOfJob[x.First] = isOfJob && (x.Role() != faults.Consumer || !shape.HasOutputs)
 	}
 	return lists.Keep(r.exchanges, func(e *history.Exchange) bool {
-		return isCommitOfJob[e.First] || e.IsWork() && !isSessionSetup(e) && r.isOfFirstRequest(e)
+		isOfRequest := e.IsWork() && !isSessionSetup(e) && r.isOfFirstRequest(e)
+		return isCommitOfJob[e.First] || isOfRequest
 	})
 }
 
 func (r *parsedRun) isOfFirstRequest(e *history.Exchange) bool {
 	v := r.traffic.View
 	call, answer := v.Calls[0], v.Answer(v.Calls[0].Call.Order)
-	return answer != nil && e.IsOf(faults.App) && call.Seq < e.First.Seq && e.First.Seq < answer.Seq
+	isDuringCall := answer != nil && call.Seq < e.First.Seq && e.First.Seq < answer.Seq
+	return e.IsOf(faults.App) && isDuringCall
 }
 
 // hitsRequest reports whether a cell's fault fires while the app works on the first request.
