@@ -42,7 +42,7 @@ func TestAWrongOperationIsRefusedWithItsFix(t *testing.T) {
 		{"pay, order: o1", "pay, order: o9", "place it first"},
 		{"pay, order: o1", "'p y', order: o1", "is not the name of an operation"},
 		{"cancel, order: o2", "cancel, order: o1", "two steps on one order"},
-		{"hold: commit", "hold: read", "write or commit"},
+		{"hold: commit", "hold: answer", "read, write or commit"},
 		{"place: {order: o1}", "place: {order: o1, poison: true}", "use another order"},
 		{"place: {order: o2,", "abort: {order: o2,", "only place can be rolled back"},
 	} {

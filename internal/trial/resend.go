@@ -3,6 +3,7 @@ package trial
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -87,8 +88,13 @@ func (s *sender) retryUntilServed(ctx context.Context) (hasWaited bool, _ error)
 			return false, nil
 		}
 		// A service may refuse each copy of a request whose work is done.
-		if hasPassed, err := s.passUntilFinished(ctx, pause); err != nil || !hasPassed || s.isFinished {
+		hasPassed, err := s.passUntilFinished(ctx, pause)
+		if err != nil || s.isFinished {
 			return false, err
+		}
+		if !hasPassed { // a later retry might still send a missing event
+			s.trial.recorder.AddProblem(fmt.Sprintf("the request is still refused, and the clock could not skip the %v until its next retry", pause))
+			return false, nil
 		}
 		if err := s.trial.workload.SendAgain(ctx, s.order); err != nil {
 			return false, err

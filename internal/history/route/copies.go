@@ -32,8 +32,8 @@ func (r *Route) CountCopies(commits []Commit, calls []footprint.Call) (_ history
 	found, totals := history.Resent{Key: s.Key.Rule, KeyKind: s.Key.Kind}, r.totalsOf(commits)
 	outcome := footprint.Count(r.recordOf(commits, calls), manifest.Footprint{"": slices.Concat(s.once, s.awaited)})[0]
 	isMissing := func(e manifest.Effect) bool {
-		if e.Verb.IsIdempotent() { // no-lost-event judges the calls that are owed
-			return !isCall(e) && slices.Contains(outcome.Missing, e)
+		if e.Verb.IsIdempotent() {
+			return slices.Contains(outcome.Missing, e)
 		}
 		return totals.Lacks(e, s.totals)
 	}
@@ -43,7 +43,7 @@ func (r *Route) CountCopies(commits []Commit, calls []footprint.Call) (_ history
 		line, isDoubtful := lineOf(e), s.isDoubtful[e.Table]
 		if repeated := s.repeatOf(e, totals); repeated != "" {
 			line, found.Repeated = repeated, lists.AppendNew(found.Repeated, repeated)
-		} else if isMissing(e) && s.Key.Kind.IsSent() {
+		} else if isMissing(e) && s.Key.Kind.IsSent() && !isCall(e) { // no-lost-event judges the calls that are owed
 			isDoubtful, found.Missing = isDoubtful && !r.isOutboxOnly(e.Table) || hasFailed, lists.AppendNew(found.Missing, line)
 		} else {
 			continue

@@ -7,7 +7,9 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -104,6 +106,21 @@ func TestAUniqueIndexNeedsNoRace(t *testing.T) {
 		r := mustLearn(t, l)
 		if err := r.LearnResend(l, requestWith("POST /orders", body), manifest.Route{}); err != nil || r.KeyKind() != want {
 			t.Errorf("for %s, the kind is %q and the error %v, want %q", body, r.KeyKind(), err, want)
+		}
+	}
+}
+
+func TestARequestIsNotFinishedWithoutItsMail(t *testing.T) {
+	mail := Message{Message: manifest.Message{Topic: "ann@example.com", Body: []byte("1001")}, Destination: Destination{Kind: brokers.SMTP}, Program: faults.App, At: 2}
+	seen := Activity{Commits: []Commit{commitOf(1, faults.App, rowOf(outboxrow.Insert, "payments", "1001"))}, Sent: []Message{mail}}
+	l := withBackground(Lesson{Activity: seen, Calls: []Call{{Token: "o1", AnsweredAt: 3}}})
+	r := mustLearn(t, l)
+	if err := r.LearnResend(l, requestWith("POST /payments", "", "Idempotency-Key: key-1"), manifest.Route{}); err != nil {
+		t.Fatal(err)
+	}
+	for want, calls := range map[bool][]footprint.Call{false: nil, true: {CallOf(mail)}} {
+		if found, isFinished := r.CountCopies(l.Commits, calls); isFinished != want || len(found.Missing) > 0 {
+			t.Errorf("after %d mails, finished is %v and %q is missing, want %v and nothing", len(calls), isFinished, found.Missing, want)
 		}
 	}
 }
