@@ -226,7 +226,7 @@ type Waits struct {
 	FullAckTimeout bool `json:"full_ack_timeout,omitempty"`
 	// MoveTimeEarly means that the trial moves the database's time after one deadline, and cannot prove a loss.
 	MoveTimeEarly bool `json:"move_time_early,omitempty"`
-	// RealTime is set if the trial tests whether a violation also happens without moved timestamps.
+	// RealTime is set if the trial tests whether a verdict also holds without moved timestamps.
 	RealTime RealWait `json:"real_time,omitzero"`
 	// ConnectsOnDemand means that the broker's clients connect only when they have something to send.
 	ConnectsOnDemand bool `json:"connects_on_demand,omitempty"`

@@ -261,7 +261,7 @@ type Options struct {
 	// target that is known to store a lease or a retry delay in its rows. Such a trial can pass, but it cannot prove
 	// that an event or an effect is missing: its verdict is then unknown.
 	MoveTimeEarly bool
-	// RealTime puts off the first probe of a role. Use this option to confirm a violation that a moved timestamp may have
+	// RealTime puts off the first probe of a role. Use this option to confirm a verdict that a moved timestamp may have
 	// caused.
 	RealTime properties.RealWait
 	// KeepsLeases lets no step of the clock end a lease that is being renewed, however many steps that takes. Use this option to

@@ -60,6 +60,7 @@ func (s *sender) finish(ctx context.Context) error {
 	if s == nil {
 		return nil
 	}
+	defer s.trial.prober.Leases.IsRequestUnfinished.Store(false)
 	hasWaited, err := s.retryUntilServed(ctx)
 	if err == nil {
 		err = s.restAndCount(ctx)
@@ -167,5 +168,6 @@ func (s *sender) count(ctx context.Context) error {
 		calls[i].Destination = cmp.Or(calls[i].Destination, string(t.launcher.Stack.Broker.Descriptor().Kind))
 	}
 	s.found, s.isFinished = t.route.CountCopies(activity.Commits, calls)
+	t.prober.Leases.IsRequestUnfinished.Store(!s.isFinished && t.health.AnyFaultFired())
 	return err
 }

@@ -144,7 +144,7 @@ type limits struct{ poll, timerInMemory, reclaim, retries, renewal time.Duration
 
 func (m Machine) limits() limits {
 	if m.HasRealClock {
-		return limits{poll: time.Minute, timerInMemory: time.Minute, reclaim: 5 * time.Minute, retries: time.Minute, renewal: 500 * time.Millisecond}
+		return limits{poll: time.Minute, timerInMemory: time.Minute, reclaim: 5 * time.Minute, retries: time.Minute, renewal: time.Minute}
 	}
 	return limits{poll: 10 * time.Minute, timerInMemory: time.Hour, reclaim: time.Hour, retries: 40 * time.Minute, renewal: 30 * time.Minute}
 }

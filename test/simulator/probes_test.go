@@ -118,7 +118,7 @@ func (w *world) wallTime() time.Time { return time.Unix(0, 0).Add(w.serviceTime(
 // readLeases does what package leaseguard does. No holder in the model abandons a lease without releasing it, or being killed.
 func (w *world) readLeases() {
 	now := w.wallTime()
-	if !w.leases.IsReadingDue(w.fold.Pace(), now) {
+	if !w.leases.IsReadingDue(w.fold.Pace(), false, now) {
 		return
 	}
 	reading := map[lease.Name]lease.Time{}

@@ -62,6 +62,12 @@ func TestSimulatedOutboxesThatOnceGotAWrongVerdict(t *testing.T) {
 		{"a renewed lease in a row", RenewsForEver, false, func(d *draw) { d.Lease, d.LeaseTime, d.Renewal = LeaseInRow, 5*time.Second, 2*time.Second }},
 		{"a heartbeat in a row", RenewsForEver, false, func(d *draw) { d.Lease, d.LeaseTime, d.Renewal = LeaseByHeartbeat, 2*time.Minute, time.Minute }},
 		{"a renewed lease in a row, on the real clock", RenewsForEver, true, func(d *draw) { d.Lease, d.LeaseTime, d.Renewal = LeaseInRow, time.Minute, 5*time.Second }},
+		{"a slowly renewed lease in a row, on the real clock", RenewsForEver, true, func(d *draw) {
+			d.Lease, d.LeaseTime, d.Renewal = LeaseInRow, 3*time.Minute, time.Minute
+		}},
+		{"a slow heartbeat, on the real clock", RenewsForEver, true, func(d *draw) {
+			d.Lease, d.LeaseTime, d.Renewal = LeaseByHeartbeat, 90*time.Second, 30*time.Second
+		}},
 		{"a slow poll after a moved lease", LeaseNeverEnds, true, func(d *draw) {
 			d.pollEvery(30 * time.Second)
 			d.Lease, d.LeaseTime, d.HasOneOrder = LeaseInRow, 30*time.Minute, true

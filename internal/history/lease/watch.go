@@ -32,9 +32,9 @@ type Watch struct {
 }
 
 // IsReadingDue reports whether the caller has to call [Watch.Observe] before it lets more time pass.
-func (w *Watch) IsReadingDue(p outlook.Pace, now time.Time) bool {
+func (w *Watch) IsReadingDue(p outlook.Pace, isRequestUnfinished bool, now time.Time) bool {
 	// The renewals before a fault say nothing about the time after it.
-	if !p.MayLeaseHoldBack() || p.LastChangeAt() != w.changedAt {
+	if !p.MayLeaseHoldBack(isRequestUnfinished) || p.LastChangeAt() != w.changedAt {
 		maps.DeleteFunc(w.byName, func(_ Name, s *stored) bool { return s.putOff == 0 })
 		*w = Watch{IsStrict: w.IsStrict, byName: w.byName, changedAt: p.LastChangeAt(), readAt: now}
 	}

@@ -68,6 +68,8 @@ const (
 	firstTimeStep = time.Minute
 	// LongestLease covers the usual leases and retry delays. The role's timers get to run before the time moves further.
 	LongestLease = 65 * time.Minute
+	// TimeToSeeRenewals is how long a stored time has to be watched before a probe knows whether its holder renews it.
+	TimeToSeeRenewals = unseenTimerTime
 	// longestDelay covers the leases of a few job queues, and the offset of a time zone.
 	longestDelay = 25 * time.Hour
 )

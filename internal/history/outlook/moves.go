@@ -79,6 +79,6 @@ func nearestDue(p history.Probe) time.Duration {
 // a drain is broken by the wait alone, and only a probe shows that.
 func (w hopRules) awaitRealTime() {
 	if wait := w.Limits.RealTime; wait.Role == w.role && !w.Limits.Stated {
-		w.add(DueTime, "the real time that confirms a violation", w.progressAt()+wait.For)
+		w.add(DueTime, "the real time that confirms the last trial", w.progressAt()+wait.For)
 	}
 }

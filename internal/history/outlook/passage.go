@@ -29,12 +29,13 @@ func (p Pace) CanProbeOnClock(d time.Duration, room ClockRoom) bool {
 }
 
 // MayLeaseHoldBack reports whether the end of a lease could decide the verdict by bringing a role back to its work. It cannot while a
-// fault lasts, or once a restart has been needed.
-func (p Pace) MayLeaseHoldBack() bool {
+// fault lasts, or once a restart has been needed. The argument stands for the effects of a request, which no ledger has.
+func (p Pace) MayLeaseHoldBack(isRequestUnfinished bool) bool {
 	f := p.fold
 	wasRestarted := slices.ContainsFunc(f.inquiries, func(q *inquiry) bool { return q.find(history.ProbeRestart) != nil })
 	// A relay may stall between a publish and its mark. Only the next order would then be missing.
-	hasWork := f.ledgers.isAnythingMissing() || f.ledgers.pending != nil && !f.ledgers.isNothingPending()
+	isPending := f.ledgers.pending != nil && !f.ledgers.isNothingPending()
+	hasWork := f.ledgers.isAnythingMissing() || isPending || isRequestUnfinished
 	return hasWork && len(f.health.firedAtByActiveFault) == 0 && !wasRestarted
 }
 

@@ -36,8 +36,11 @@ func TestALeaseMayHoldBackARowThatIsOnlyPending(t *testing.T) {
 	for pending, want := range map[int64]bool{0: false, 1: true} {
 		f := New(nil)
 		f.ledgers.pending = &pending
-		if got := f.Pace().MayLeaseHoldBack(); got != want {
+		if got := f.Pace().MayLeaseHoldBack(false); got != want {
 			t.Errorf("with %d pending rows: got %t", pending, got)
+		}
+		if !f.Pace().MayLeaseHoldBack(true) {
+			t.Errorf("with %d pending rows, no lease may hold back an unfinished request", pending)
 		}
 	}
 }

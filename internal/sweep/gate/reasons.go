@@ -20,7 +20,7 @@ const (
 	MissedOverlap    Reason = "missed-overlap"     // the job has only now learned which request commits an order
 	SharedSetup      Reason = "shared-setup"       // the trial began from another trial's setup, and was no clean pass
 	ServersFailed    Reason = "servers-failed"     // a server or the machine kept the trial from finishing
-	EndedLease       Reason = "ended-lease"        // a step of the clock may have ended a renewed lease, and so have caused the pass
+	EndedLease       Reason = "ended-lease"        // a step of the clock or a moved timestamp may have ended a renewed lease, and so have caused the pass
 	RealTimer        Reason = "real-timer"         // a role may have waited for a timer that does not skip
 	MovedTimestamps  Reason = "moved-timestamps"   // a probe that changed the rows may have caused a violation
 	ShortWait        Reason = "short-wait"         // a shortened wait, an early probe or a forced redelivery may have decided
@@ -75,16 +75,6 @@ func (s state) repeatOnWorkingServers() (trial.Options, bool) {
 	latest := s.trials[max(0, len(s.trials)-MaxTries):]
 	hasTriesLeft := len(latest) < MaxTries || slices.ContainsFunc(latest, func(t Trial) bool { return t.InfraErr == nil })
 	return s.last.Options, s.last.InfraErr != nil && hasTriesLeft
-}
-
-func (s state) repeatKeepingLeases() (trial.Options, bool) {
-	mayEndLease := func(e history.Event) bool { return e.Clock != nil && e.Clock.MayEndLease }
-	if !s.last.hasPassed() || !slices.ContainsFunc(s.last.History, mayEndLease) {
-		return trial.Options{}, false
-	}
-	o := s.proofOptions(s.last) // it may overrule a pass
-	o.KeepsLeases = true
-	return o, true
 }
 
 func (s state) repeatBeyondTimer() (trial.Options, bool) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -33,6 +34,9 @@ type Config struct {
 // Guard has the methods of a [lease.Watch], at the target's present time. It is safe for concurrent use.
 type Guard struct {
 	Config
+	// IsRequestUnfinished is true while the sender of a route's request waits for effects that a fault has held up.
+	IsRequestUnfinished atomic.Bool
+
 	mu    sync.Mutex
 	watch lease.Watch
 	rows  rowTimes
@@ -46,7 +50,10 @@ func (g *Guard) Read(ctx context.Context) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	now := g.DB.Now()
-	if !recorder.Ask(g.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return g.watch.IsReadingDue(f.Pace(), now) }) {
+	isDue := func(f *outlook.Fold, _ time.Duration) bool {
+		return g.watch.IsReadingDue(f.Pace(), g.IsRequestUnfinished.Load(), now)
+	}
+	if !recorder.Ask(g.Recorder, isDue) {
 		return nil
 	}
 	_, err := g.Uptime.TryUse(ctx, g.read)

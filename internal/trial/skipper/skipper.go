@@ -109,6 +109,11 @@ func (s *Skipper) SkipAtMost(ctx context.Context, step time.Duration) (bool, err
 	}
 	s.turn.Lock()
 	defer s.turn.Unlock()
+	if s.Leases.IsRequestUnfinished.Load() {
+		if err := s.Leases.Read(ctx); err != nil {
+			return false, err
+		}
+	}
 	return s.stepIfIdle(ctx, step)
 }
 

@@ -1,0 +1,43 @@
+package gate
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/trial"
+)
+
+// This file doubts a pass for which the harness may have ended a lease that its holder was going to renew.
+
+func (s state) repeatKeepingLeases() (trial.Options, bool) {
+	mayEndLease := func(e history.Event) bool { return e.Clock != nil && e.Clock.MayEndLease }
+	holder := survivorWithMovedTimes(s.last.History)
+	if !s.last.hasPassed() || holder == "" && !slices.ContainsFunc(s.last.History, mayEndLease) {
+		return trial.Options{}, false
+	}
+	o := s.proofOptions(s.last) // it may overrule a pass
+	o.KeepsLeases = true
+	if holder != "" { // a probe spares only the leases that it has seen renewed
+		o.RealTime = longerWait(o.RealTime, history.RealWait{Role: holder, For: outlook.TimeToSeeRenewals})
+	}
+	return o, true
+}
+
+// survivorWithMovedTimes returns a role whose stored times a probe has made older, although it had not been restarted since the
+// last fault. A dead process renews nothing.
+func survivorWithMovedTimes(h []history.Event) faults.Role {
+	wasRestarted := map[faults.Role]bool{}
+	for _, e := range h {
+		switch {
+		case e.Fault != nil && e.Fault.What == history.FaultFired:
+			clear(wasRestarted)
+		case e.Process != nil && e.Process.What == history.ProcessStarted:
+			wasRestarted[history.RoleOf(e.Process.Instance)] = true
+		case e.Probe != nil && len(e.Probe.Columns) > 0 && !wasRestarted[e.Probe.Role.Base()]:
+			return e.Probe.Role
+		}
+	}
+	return ""
+}
