@@ -85,6 +85,9 @@ var (
 	messageIDPattern      = lazyregexp.New(`(?i)(^|event|message|msg|webhook|delivery|notification|request|svix|^ce)_?(uu)?id$|_delivery$`)
 )
 
+// NamesIdempotencyKey reports whether a header or a field has the name of such a key.
+func NamesIdempotencyKey(name string) bool { return idempotencyKeyPattern.MatchName(name) }
+
 // keys returns the values by which the receiver could recognize a repeat of the call. A receiver that offers an idempotency key
 // goes by nothing else.
 func (w write) keys() (keys []string) {
@@ -92,7 +95,7 @@ func (w write) keys() (keys []string) {
 		return []string{w.call.Message.Topic}
 	}
 	for _, c := range w.Row {
-		if idempotencyKeyPattern.MatchName(c.Name) {
+		if NamesIdempotencyKey(c.Name) {
 			return []string{c.Value}
 		} else if messageIDPattern.MatchName(c.Name) {
 			keys = append(keys, c.Value)

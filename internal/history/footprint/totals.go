@@ -96,6 +96,9 @@ func (t Totals) Repeats(e manifest.Effect, ofOne Totals) bool {
 	return times >= 2 && math.Abs(got/due-times) < tolerance
 }
 
+// Has reports whether anything is left of an effect.
+func (t Totals) Has(e manifest.Effect) bool { return t.ByEffect[uncounted(e)] > 0 }
+
 // Lacks reports whether the totals hold fewer rows than those of one request do, or an amount that has not moved.
 func (t Totals) Lacks(e manifest.Effect, ofOne Totals) bool {
 	got, due := t.ByEffect[uncounted(e)], ofOne.ByEffect[uncounted(e)]

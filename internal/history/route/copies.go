@@ -29,8 +29,9 @@ func (r *Route) AsOneCall(calls []Call) []Call {
 // CountCopies compares a trial with the lesson. The result isFinished means that no effect is missing, not even an unjudged one.
 func (r *Route) CountCopies(commits []Commit, calls []footprint.Call) (_ history.Resent, isFinished bool) {
 	s := r.Resend
-	found, totals := history.Resent{Key: s.Key.Rule, KeyKind: s.Key.Kind}, r.totalsOf(commits)
-	outcome := footprint.Count(r.recordOf(commits, calls), manifest.Footprint{"": slices.Concat(s.once, s.awaited)})[0]
+	record := r.recordOf(s.Key.Value, commits, calls)
+	found, totals := history.Resent{Key: s.Key.Rule, KeyKind: s.Key.Kind}, footprint.TotalsOf(record.Commits, r.isOutboxOnly)
+	outcome := footprint.Count(record, manifest.Footprint{"": slices.Concat(s.once, s.awaited)})[0]
 	isMissing := func(e manifest.Effect) bool {
 		if e.Verb.IsIdempotent() {
 			return slices.Contains(outcome.Missing, e)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -27,13 +28,13 @@ func (k Key) String() string {
 }
 
 var (
-	idempotencyNamePattern = lazyregexp.New(`(?i)idempoten|dedup`)
-	signatureNamePattern   = lazyregexp.New(`(?i)signature|hmac|-sig$|hash$|secret-token$`)
-	deliveryHeaderPattern  = lazyregexp.New(`(?i)^(svix|ce)-id$|(webhook|event|delivery|transmission|message)-(uu)?id$|-delivery$`)
-	hookPathPattern        = lazyregexp.New(`(?i)hook|callback|/ipn\b|/notify\b`)
-	eventIDNamePattern     = lazyregexp.New(`(?i)^(id|(event|notification|delivery|update)_?id)$`)
-	paymentIDNamePattern   = lazyregexp.New(`(?i)^id$|(txn|transaction|payment|charge|message|intent|session)_?id$|reference$|_ref$|^(MessageSid|pspReference)$`)
-	attemptIDNamePattern   = lazyregexp.New(`(?i)^(client_?)?(request|operation|command|mutation)_?(id|token)$|^client_?token$`)
+	signatureNamePattern  = lazyregexp.New(`(?i)signature|hmac|-sig$|verif-hash$|secret-token$`)
+	deliveryHeaderPattern = lazyregexp.New(`(?i)^(svix|ce)-id$|(webhook|event|delivery|transmission|message)-(uu)?id$|-delivery$`)
+	hookPathPattern       = lazyregexp.New(`(?i)hook|callback|/ipn\b|/notify\b`)
+	eventIDNamePattern    = lazyregexp.New(`(?i)^(id|(event|notification|delivery|update)_?id)$`)
+	providerEventPattern  = lazyregexp.New(`(?i)^(evt?|event|wh|ntf)[_-]`)
+	paymentIDNamePattern  = lazyregexp.New(`(?i)^id$|(txn|transaction|payment|charge|message|intent|session)_?id$|reference$|_ref$|^(MessageSid|pspReference)$`)
+	attemptIDNamePattern  = lazyregexp.New(`(?i)^(client_?)?(request|operation|command|mutation)_?(id|token)$|^client_?token$`)
 )
 
 // KeyOf finds the key of a request by the names of its fields. A header such as X-Request-Id is no sign, because it only serves tracing.
@@ -45,7 +46,7 @@ func KeyOf(r manifest.Request) Key {
 		}
 		return key
 	}
-	if key := find(history.SureKey, func(f fieldrule.Field) bool { return idempotencyNamePattern.MatchName(f.Name) }); key.Kind != "" {
+	if key := find(history.SureKey, isIdempotencyKey); key.Kind != "" {
 		return key
 	}
 	isSigned := slices.ContainsFunc(fields, func(f fieldrule.Field) bool { return isHeader(f) && signatureNamePattern.MatchName(f.Name) })
@@ -54,7 +55,12 @@ func KeyOf(r manifest.Request) Key {
 	ofEvent := map[bool]history.KeyKind{true: history.SureKey, false: history.GuessedKey}[isSigned]
 	keys := []Key{find(ofEvent, func(f fieldrule.Field) bool { return isHeader(f) && deliveryHeaderPattern.MatchName(f.Name) })}
 	if isEvent := slices.ContainsFunc(fields, isTypeOfEvent); isEvent && (isHook || isSigned) {
-		keys = append(keys, find(ofEvent, func(f fieldrule.Field) bool { return isTopLevel(f) && eventIDNamePattern.MatchName(f.Name) }))
+		key := find(ofEvent, func(f fieldrule.Field) bool { return isTopLevel(f) && eventIDNamePattern.MatchName(f.Name) })
+		// A client may sign its calls too, and their id may be that of an account.
+		if key.Rule == "body:$.id" && !isHook && !providerEventPattern.MatchString(key.Value) {
+			key.Kind = history.GuessedKey
+		}
+		keys = append(keys, key)
 	}
 	if isHook { // a provider may report on one payment several times, so its id is less sure
 		keys = append(keys, find(history.GuessedKey, func(f fieldrule.Field) bool {
@@ -65,9 +71,9 @@ func KeyOf(r manifest.Request) Key {
 	return append(lists.Keep(keys, func(k Key) bool { return k.Kind != "" }), Key{})[0]
 }
 
-func (e event) hasIdempotencyKey() bool {
-	return slices.ContainsFunc(e.fields, func(f fieldrule.Field) bool { return idempotencyNamePattern.MatchName(f.Name) })
-}
+func isIdempotencyKey(f fieldrule.Field) bool { return footprint.NamesIdempotencyKey(f.Name) }
+
+func (e event) hasIdempotencyKey() bool { return slices.ContainsFunc(e.fields, isIdempotencyKey) }
 
 // statedKeyOf applies the manifest's key key, which may be empty.
 func statedKeyOf(r manifest.Request, stated string) (Key, error) {

@@ -36,6 +36,10 @@ func TestKeyOfGoesByNamesAndSignatures(t *testing.T) {
 		{requestWith("POST /tickets", `{"event_id":"concert","type":"seat"}`), Key{}},
 		{requestWith("POST /billing", event, "Stripe-Signature: t=1"), Key{sure, "body:$.id", "evt_1"}},
 		{requestWith("POST /billing", event), Key{}},
+		{requestWith("POST /billing", event, "X-Content-Hash: x"), Key{}},
+		{requestWith("POST /billing", event, "Verif-Hash: x"), Key{sure, "body:$.id", "evt_1"}},
+		{requestWith("POST /wallet", `{"id":"ann","action":"debit"}`, "X-Signature: x"), Key{guessed, "body:$.id", "ann"}},
+		{requestWith("POST /hooks", `{"id":"ann","action":"debit"}`, "X-Signature: x"), Key{sure, "body:$.id", "ann"}},
 		{requestWith("POST /webhooks/stripe", event), Key{guessed, "body:$.id", "evt_1"}},
 		{requestWith("POST /github", `{}`, "X-Hub-Signature-256: x", "X-Github-Delivery: d1"), Key{sure, "header:X-Github-Delivery", "d1"}},
 		{requestWith("POST /webhook", `{"event":"charge.success","data":{"reference":"r1"}}`, "X-Paystack-Signature: x"), Key{guessed, "body:$.data.reference", "r1"}},
@@ -45,6 +49,17 @@ func TestKeyOfGoesByNamesAndSignatures(t *testing.T) {
 	} {
 		if got := KeyOf(c.request); got != c.want {
 			t.Errorf("the key of %+v is %#v, want %#v", c.request, got, c.want)
+		}
+	}
+}
+
+func TestAFreshRequestHasANewKeyInItsHeader(t *testing.T) {
+	for name, want := range map[string]string{"X-GitHub-Delivery": "{{.Order}}d1", "Idempotency-Key": "{{.Order}}d1", "X-Tenant": "d1"} {
+		l := shopLesson(1)
+		r := mustLearn(t, l)
+		r.Request = requestWith("POST /github", `{}`, name+": d1")
+		if got := r.FreshRequest(l).Headers[name]; got != want {
+			t.Errorf("%s is %q, want %q", name, got, want)
 		}
 	}
 }

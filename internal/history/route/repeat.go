@@ -36,10 +36,7 @@ func CompareAsOrders(a, b *Route) int {
 	return cmp.Or(lists.TrueFirst(len(a.Outbox) > 0, len(b.Outbox) > 0), len(b.Effects)-len(a.Effects), len(a.typesAt(""))-len(b.typesAt("")))
 }
 
-var (
-	uuidPattern           = lazyregexp.New(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
-	idempotencyKeyPattern = lazyregexp.New(`(?i)idempoten|request-id`)
-)
+var uuidPattern = lazyregexp.New(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
 
 // FreshRequest returns the request with a template in place of each text that a unique index allows only once, and of a new reference.
 func (r *Route) FreshRequest(l Lesson) manifest.Request {
@@ -55,13 +52,15 @@ func (r *Route) FreshRequest(l Lesson) manifest.Request {
 			pairs = append(pairs, pairsFor(key)...)
 		}
 	}
-	if key := KeyOf(r.Request).Value; key != "" {
-		pairs = append(pairs, pairsFor(key)...)
+	key := KeyOf(r.Request)
+	if key.Value != "" {
+		pairs = append(pairs, pairsFor(key.Value)...)
 	}
 	fresh := r.Request
 	fresh.Body, fresh.Headers = strings.NewReplacer(pairs...).Replace(fresh.Body), maps.Clone(fresh.Headers)
 	for name, value := range fresh.Headers {
-		if idempotencyKeyPattern.MatchString(name) {
+		// Some services take the id of a trace for a key.
+		if strings.EqualFold(key.Rule, "header:"+name) || strings.HasSuffix(strings.ToLower(name), "request-id") {
 			fresh.Headers[name] = freshValue(value)
 		}
 	}

@@ -69,12 +69,12 @@ func (r *Route) judgeListedEffects(listed []string) error {
 	for _, e := range lists.Keep(s.once, func(e manifest.Effect) bool { return !isListed(e) }) {
 		r.LeftOut = lists.AppendNew(r.LeftOut, lineOf(e)+", which is not listed under once")
 	}
-	all := &Resend{once: slices.Concat(s.once, s.awaited)}
-	s.once, s.awaited = lists.Keep(all.once, isListed), slices.DeleteFunc(s.awaited, isListed)
+	all := slices.Concat(s.once, s.awaited)
+	s.once, s.awaited = lists.Keep(all, isListed), slices.DeleteFunc(s.awaited, isListed)
 	for _, line := range listed {
 		// What a request sends counts only with a key.
-		if isKnown := slices.Contains(all.Lines(), line); !isKnown && s.Key.Kind != "" {
-			return fmt.Errorf("once lists %q, which the request did not do; %s", line, yamlfile.SuggestName(line, all.Lines()))
+		if known := linesOfEffects(all); !slices.Contains(known, line) && s.Key.Kind != "" {
+			return fmt.Errorf("once lists %q, which the request did not do; %s", line, yamlfile.SuggestName(line, known))
 		}
 	}
 	return nil
@@ -89,9 +89,9 @@ func lineOf(e manifest.Effect) string {
 // unnamedRequest is an id that no row has.
 const unnamedRequest = "request-without-key"
 
-// recordOf describes the copies of the request as the deliveries of one event.
-func (r *Route) recordOf(commits []Commit, calls []footprint.Call) footprint.Record {
-	request := footprint.Event{ID: cmp.Or(r.Resend.Key.Value, unnamedRequest), OrderNames: []string{""}}
+// recordOf describes the copies of the request as the deliveries of one event, which has the key as its id.
+func (r *Route) recordOf(key string, commits []Commit, calls []footprint.Call) footprint.Record {
+	request := footprint.Event{ID: cmp.Or(key, unnamedRequest), OrderNames: []string{""}}
 	record := footprint.Record{Deliveries: []footprint.Delivery{{Event: request}}, Calls: calls, MachineNames: r.Resend.Background.MachineNames}
 	record.Commits = []footprint.Commit{{Changes: r.OldRows}}
 	for _, c := range commits {
@@ -102,7 +102,7 @@ func (r *Route) recordOf(commits []Commit, calls []footprint.Call) footprint.Rec
 }
 
 func (r *Route) totalsOf(commits []Commit) footprint.Totals {
-	return footprint.TotalsOf(r.recordOf(commits, nil).Commits, r.isOutboxOnly)
+	return footprint.TotalsOf(r.recordOf("", commits, nil).Commits, r.isOutboxOnly)
 }
 
 // isOutboxOnly is false for a table whose rows exist for their own sake, although a relay takes them too.
@@ -114,11 +114,10 @@ func (r *Route) isOutboxOnly(table string) bool {
 // sortEffects divides the lesson's rows into the judged and the awaited ones.
 func (r *Route) sortEffects(l Lesson) {
 	s := r.Resend
-	record := r.recordOf(l.Commits, nil)
-	record.Deliveries[0].ID = unnamedRequest // a business row may hold the key too, and would be taken for an inbox
+	record := r.recordOf("", l.Commits, nil) // a business row may hold the key too, and would be taken for an inbox
 	for _, e := range footprint.Learn(record)[""] {
 		switch isOutbox := r.isOutboxOnly(e.Table); {
-		case !e.Verb.IsIdempotent() && !(footprint.Totals{}).Lacks(e, s.totals): // the request has taken it back itself
+		case !e.Verb.IsIdempotent() && !s.totals.Has(e): // the request has taken it back itself
 		case isOutbox && e.Verb == manifest.Insert && len(r.Effects) == 0: // a receiver that we do not see may recognize the second event
 			s.once, s.isDoubtful[e.Table] = append(s.once, e), true
 		case e.Verb == manifest.Insert && isAuditTrail(e.Table, l): // a second row may report a change that did not happen
@@ -166,11 +165,15 @@ func (r *Route) hasUniqueValueOf(request manifest.Request, l Lesson) bool {
 }
 
 // Lines returns the value of the manifest's key once. It is nil for a nil Resend.
-func (s *Resend) Lines() (lines []string) {
+func (s *Resend) Lines() []string {
 	if s == nil {
 		return nil
 	}
-	for _, e := range s.once {
+	return linesOfEffects(s.once)
+}
+
+func linesOfEffects(effects []manifest.Effect) (lines []string) {
+	for _, e := range effects {
 		lines = lists.AppendNew(lines, lineOf(e))
 	}
 	return lines
