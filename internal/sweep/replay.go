@@ -114,6 +114,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		reasons := []string{"the scenario is not applicable: " + why}
 		return Replayed{NotApplicable: why, Why: reasons, Judgement: properties.Judgement{Verdict: properties.UnknownResult, Why: reasons}}, nil
 	}
+	s = r.withCopyIfNothingIsOwed(s)
 	var baseline triage.Trial
 	var whyUntested []string
 	var stepwise plan.Recording

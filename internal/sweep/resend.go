@@ -34,3 +34,16 @@ func (r *Run) lacksRetry(s scenario.Scenario) bool {
 	}
 	return len(s.Operations()) == 0 && slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Target().Is(faults.App) })
 }
+
+// withCopyIfNothingIsOwed sends the request of a route without outputs again. Only its sender counts what such a request does, so no
+// rule could fail otherwise.
+func (r *Run) withCopyIfNothingIsOwed(s scenario.Scenario) scenario.Scenario {
+	route := r.routeOf(s)
+	if route == nil || route.Resend == nil || len(route.Outputs) > 0 {
+		return s
+	}
+	if len(s.Operations())+len(s.Segments) > 0 {
+		return s
+	}
+	return plan.WithSecondCopy(s)
+}

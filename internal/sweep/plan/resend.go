@@ -58,13 +58,19 @@ func RunsOfRoute(s TargetShape, r RouteShape) (runs []Run) {
 
 func resendRun(s TargetShape, route, ending string) Run {
 	run := RouteRun(s, route)
-	first := run.Scenario.Workload[0]
-	run.Name, run.Scenario.Workload = run.Name+ending, []scenario.Step{first, stepDoing(history.OpPlace, first.Subject())}
+	run.Name, run.Scenario = run.Name+ending, WithSecondCopy(run.Scenario)
 	holdByEnding := map[string]scenario.RacePoint{twiceAtOnce: scenario.BeforeWrite, twiceAtItsCommit: scenario.BeforeCommit, twiceAtItsRead: scenario.BeforeRead}
 	if hold, isRace := holdByEnding[ending]; isRace {
 		run.Scenario.Workload = []scenario.Step{{Race: run.Scenario.Workload, Hold: hold}}
 	}
 	return run
+}
+
+// WithSecondCopy returns a scenario of one order, whose request is sent again at its end.
+func WithSecondCopy(s scenario.Scenario) scenario.Scenario {
+	placed, _ := s.Orders()
+	s.Workload = append(slices.Clip(s.Workload), stepDoing(history.OpPlace, placed[0]))
+	return s
 }
 
 // WithoutRace returns the scenario in which the copies of a race come one after the other.
