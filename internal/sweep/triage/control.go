@@ -11,12 +11,11 @@ import (
 
 // A story blames the faults of its trial. But a chain places more orders than any recorded run, and a service may fail from those alone.
 
-// needsControl reports whether the trial's workload may fail without its faults. Each run has passed one order, and the workload of an
-// incident is a part of the incident.
+// needsControl reports whether the trial's workload may fail without its faults. Each run has passed one order.
 func (tr *Triager) needsControl(x *finding, t Trial) (needs bool) {
 	tr.Findings.withLock(func() { needs = tr.Findings.isPropertyClaimed[x.property] })
 	size := scenarioSize(t.Scenario)
-	return needs && t.Variant == "" && min(size.Faults, size.Orders-1) > 0
+	return needs && min(size.Faults, size.Orders-1) > 0
 }
 
 // failsWithoutFaults executes the trial's workload alone, unless the run has seen it pass. It returns that trial if it violates the
@@ -41,13 +40,13 @@ func (tr *Triager) dropNeedlessFaults(ctx context.Context, x *finding, t Trial) 
 	if err != nil || !fails {
 		return t, false, err
 	}
+	control.IsRandom, control.Variant, control.WarnsUnless = t.IsRandom, t.Variant, t.WarnsUnless
 	if err := tr.replaceTrial(ctx, x, control, 1); err != nil {
 		// The finding is already saved, so the run can go on with that trial.
 		tr.Log.Warn("a finding keeps faults that it does not need", "scenario", x.reportEntry.Scenario, "error", err)
 		return t, false, ctx.Err()
 	}
 	tr.Findings.withLock(func() { tr.Findings.replaceSightings(x, control) })
-	control.IsRandom = t.IsRandom
 	return control, true, nil
 }
 

@@ -30,6 +30,10 @@ func (losesWithoutFaults) JudgeBaseline(context.Context, scenario.Scenario) (pro
 	return loss(), nil
 }
 
+func blameTargetOrFault(h []properties.Event, _ string, _ properties.Violation) *story.Story {
+	return &story.Story{Cause: &story.Cause{Name: cmp.Or(h[0].Trial.Target, "the fault")}}
+}
+
 func TestAFaultIsBlamedOnlyIfItsWorkloadPassesWithoutIt(t *testing.T) {
 	for name, c := range map[string]struct {
 		executor  Executor
@@ -42,9 +46,7 @@ func TestAFaultIsBlamedOnlyIfItsWorkloadPassesWithoutIt(t *testing.T) {
 	} {
 		tr := newTestTriager(t)
 		tr.Executor, tr.SkipsShrinking = c.executor, true
-		tr.findStory = func(h []properties.Event, _ string, _ properties.Violation) *story.Story {
-			return &story.Story{Cause: &story.Cause{Name: cmp.Or(h[0].Trial.Target, "the fault")}}
-		}
+		tr.findStory = blameTargetOrFault
 		for _, point := range []string{`relay.0/broker "publish" #1 before`, `relay.0/postgres "commit" #1 before`} {
 			failed := lost(t, point)
 			failed.Scenario.Workload = parse(t, threeOrders).Workload
@@ -61,6 +63,22 @@ func TestAFaultIsBlamedOnlyIfItsWorkloadPassesWithoutIt(t *testing.T) {
 		}
 		if v := p.Violations[0]; v.Story.Cause.Name != c.wantCause || (v.Fault == "") != (c.wantCause == "the workload") {
 			t.Errorf("%s: the fault is %q, and the cause %s", name, v.Fault, v.Story.Cause.Name)
+		}
+	}
+}
+
+func TestAnIncidentsFaultIsBlamedOnlyIfItsWorkloadPassesWithoutIt(t *testing.T) {
+	for isProven, want := range map[bool]string{false: "the fault", true: "the workload"} {
+		tr := newTestTriager(t)
+		tr.Executor, tr.SkipsShrinking = losesWithoutFaults{isProven: isProven}, true
+		tr.findStory = blameTargetOrFault
+		failed := lost(t, `relay.0/broker "publish" #1 before`)
+		failed.Variant, failed.Scenario.Workload = "outage/long", parse(t, threeOrders).Workload
+		if err := tr.AddTrial(t.Context(), failed, "incident outage/long"); err != nil {
+			t.Fatal(err)
+		}
+		if v := tr.Findings.Result("").Properties[0].Violations[0]; v.Story.Cause.Name != want {
+			t.Errorf("the cause is %s, want %s", v.Story.Cause.Name, want)
 		}
 	}
 }
