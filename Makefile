@@ -88,7 +88,7 @@ test: ## test-short, and one end-to-end test for each database, destination and 
 test-more: ## the other tests on real servers that CI runs
 	@.ci/needs
 	@# ./test/e2e comes first because it takes as long as all other packages together. `make test` runs what is skipped here.
-	.ci/go-test -timeout 40m -skip '^Test(Smoke|Simulated|Scripts$$|Released|TheCommandsOfThePagesParse)' $(TESTFLAGS) ./test/e2e $(filter-out $(RACE:=/),$(SLOW))
+	.ci/go-test -timeout 40m -skip '^Test(Smoke|A?Simulated|Scripts$$|Released|TheCommandsOfThePagesParse)' $(TESTFLAGS) ./test/e2e $(filter-out $(RACE:=/),$(SLOW))
 	.ci/go-test -race $(TESTFLAGS) $(RACE)
 	@# A silence has to work for an ordinary user, so root repeats its tests without any capability.
 	[ "$$(id -u)" != 0 ] || .ci/go-test -race -run Silence -exec 'setpriv --bounding-set=-all --inh-caps=-all' $(TESTFLAGS) ./internal/wire

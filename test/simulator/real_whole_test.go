@@ -10,6 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
+func init() { *outboxCount = 2000 }
+
 // A draw for the real clock is within the limits of both, so ten of those run on both. Every second draw has a bug.
 func TestThirtyDrawsGetTheSameVerdictFromTheRealProgram(t *testing.T) {
 	const draws, onBothClocks = 30, 10
