@@ -34,6 +34,9 @@ func (c resentChecks) causeRules() (rules []causeRule) {
 		history.RetryRefused: {"key-never-released", "The first attempt leaves its key as taken, so each retry is refused, and the work stays undone.",
 			"Record the key in the same transaction as the effects, or let a retry take over a claim that has expired."},
 	}
+	for _, property := range []string{properties.AppliedOnce, properties.OneEventPerChange} {
+		rules = append(rules, causeRule{property, c.hasMarkedStoredRequest, markedBeforeHandlerCause()})
+	}
 	for kind := history.AppliedAfterSuccess; kind <= history.RetryRefused; kind++ {
 		matches := func() bool { return c.trace.isAboutCopies() && c.trace.whole.FindResentBug().Kind == kind }
 		rules = append(rules, causeRule{properties.AppliedOnce, matches, causeByKind[kind]}, causeRule{properties.OneEventPerChange, matches, causeByKind[kind]})
@@ -41,6 +44,28 @@ func (c resentChecks) causeRules() (rules []causeRule) {
 	return append(rules, causeRule{properties.RepeatsHaveAKey, func() bool { return c.trace.isAboutCopies() }, Cause{"retry-repeats-call",
 		"The request's call is made again for a retry, and the receiver cannot tell it from a new one.",
 		"Send an Idempotency-Key that each attempt repeats. Take it from the client's own key, or from a row that the retry finds again."}})
+}
+
+// hasMarkedStoredRequest reports whether the request had stored its work, and a job changed that table before the fault.
+func (c resentChecks) hasMarkedStoredRequest() bool {
+	v := c.trace.whole
+	if !c.trace.isAboutCopies() || v.FindResentBug().Kind != history.ServedWithoutWork {
+		return false
+	}
+	answeredSeq, isStored := v.AnswersToCopies()[0].Seq, map[string]bool{}
+	for _, tx := range v.Commits() {
+		first := tx.CommittedBy.First
+		for _, row := range slices.Concat(tx.Rows, tx.Others) {
+			switch {
+			case first == nil || first.Seq > v.FiredFaults[0].Seq:
+			case first.Seq < answeredSeq:
+				isStored[row.Table] = isStored[row.Table] || row.Kind == history.ChangeInsert
+			case isStored[row.Table] && row.Kind != history.ChangeInsert:
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func retrySkippedCause() Cause {

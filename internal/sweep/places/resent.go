@@ -1,6 +1,7 @@
 package places
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -42,21 +43,23 @@ func stepsOfResent(v *history.View, bug history.ResentBug) (effect *history.Exch
 	}
 	line, _ := manifest.ParseEffect(bug.Effects[0]) // the trial has written it from an effect
 	all := lists.Keep(v.Exchanges(), func(x *history.Exchange) bool { return x.First.Seq > v.Calls[0].Seq })
-	at := slices.IndexFunc(all, func(x *history.Exchange) bool {
-		return x.Writes() && slices.ContainsFunc(x.SentLabel().Words(), func(word string) bool { return history.NamesTable(line.Table, word) })
-	})
+	at := indexOfEffect(all, line)
 	if at < 0 {
 		return nil, nil
 	}
 	effect = all[at]
 	isRecord := func(x *history.Exchange) bool {
 		isWrite := x.Writes() || x.Server() != faults.Postgres && x.HasVisibleEffect()
-		isStatement := !x.EndsTx() && !x.IsPublish()
+		isStatement := x.Kind != label.KindCommit && !x.IsPublish()
 		return x.Instance() == effect.Instance() && isWrite && isStatement
 	}
 	switch {
 	case bug.IsMissing():
-		steps = history.Exchanges{all[:at].First(isRecord), effect}
+		first := all[:at].First(isRecord)
+		if bug.Kind == history.ServedWithoutWork { // a job may have marked what the request has stored
+			first = cmp.Or(all[:at].Last(func(x *history.Exchange) bool { return isRecord(x) && x.EndOfTransaction() != effect.EndOfTransaction() }), first)
+		}
+		steps = history.Exchanges{first, effect}
 	case bug.Kind == history.AppliedInRace:
 		steps = history.Exchanges{all[:at].First(func(x *history.Exchange) bool { return x.Instance() == effect.Instance() && x.Kind == label.KindSelect }), effect}
 	case bug.Kind == history.AppliedAfterSuccess:
@@ -66,4 +69,16 @@ func stepsOfResent(v *history.View, bug history.ResentBug) (effect *history.Exch
 		steps = history.Exchanges{effect, all[at+1:].First(func(x *history.Exchange) bool { return isRecord(x) && (end == nil || x.First.Seq > end.First.Seq) })}
 	}
 	return effect, slices.DeleteFunc(steps, func(x *history.Exchange) bool { return x == nil })
+}
+
+// indexOfEffect prefers a write of the effect's own kind, because a request may insert the row whose status it sets later.
+func indexOfEffect(all history.Exchanges, effect manifest.Effect) int {
+	writes := lists.Keep(all, func(x *history.Exchange) bool {
+		return x.Writes() && slices.ContainsFunc(x.SentLabel().Words(), func(word string) bool { return history.NamesTable(effect.Table, word) })
+	})
+	ofKind := lists.Keep(writes, func(x *history.Exchange) bool { return (x.Kind == label.KindInsert) == (effect.Verb == manifest.Insert) })
+	if writes = append(ofKind, writes...); len(writes) == 0 {
+		return -1
+	}
+	return slices.Index(all, writes[0])
 }
