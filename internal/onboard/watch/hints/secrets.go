@@ -15,6 +15,10 @@ const (
 	secretName = `(?i)secret|pass|pwd|token|key|credential|salt|pepper|private|auth$`
 	// aboutSecretName matches a name that has such a word, and whose value is no secret.
 	aboutSecretName = `(?i)(routing|binding|partition).?key|serializer$|[_.-](ttl|expir[a-z]*(_in|_time)?|lifetime|timeout|ms|seconds|minutes|hours|days|length|rounds|algorithm|header|prefix|issuer|audience|realm|topic|queue|url|uri|host|port|path|file)$`
+	// credentialName matches the names that need a long enough stand-in, whatever their example is.
+	credentialName = `(?i)secret|passw|pass$|pwd|token$|credential|salt|pepper|private|auth$|jwt|crypt|fernet|sign|hmac|(^|api|access|auth|app|master|license|session)_?key$`
+	numberOrName   = `^(-?\d{1,19}|[A-Za-z]+\d{0,2}([_.:/-]([A-Za-z]+\d{0,2}|\d{1,2}))*:?)$`
+	toFillIn       = `(?i)change|your|replace|example|secret|placeholder|todo|xxx|here$`
 )
 
 // PublicValue returns the template for the setting's value. A secret is replaced, because the manifest will be committed.
@@ -34,7 +38,7 @@ func (s Setting) withoutSecrets(p patterns) string {
 	case p.matches(`^(?i:true|false)$`, value):
 	case p.matches(`(?i)(REDIS|VALKEY)_PASS`, s.Name): // a trial's Redis would refuse a password
 		return ""
-	case p.matches(secretName, s.Name) && !p.matches(aboutSecretName, s.Name), s.isPrivate && !strings.Contains(value, "://"):
+	case s.hasSecretName(p), s.isPrivate && !strings.Contains(value, "://"):
 		return p.standInFor(s.Name, value)
 	case strings.Contains(value, "@tcp("):
 		replace(`^((?:mysql://)?[^:@]*):.*@tcp\(`, "${1}:outboxtest@tcp(")
@@ -50,6 +54,16 @@ func (s Setting) withoutSecrets(p patterns) string {
 	}
 	replace(`(?i)(password|pwd|secret|token|key|\bsig)=("[^"]*"|'[^']*'|[^&; ]*)`, "$1=outboxtest")
 	return value
+}
+
+// hasSecretName is false for the key of a lock or a stream. Its name says so, or else an example that is a number or a name.
+func (s Setting) hasSecretName(p patterns) bool {
+	if !p.matches(secretName, s.Name) || p.matches(aboutSecretName, s.Name) {
+		return false
+	}
+	isPlainValue := p.matches(numberOrName, s.Value) && !p.matches(toFillIn, s.Value)
+	isPublic := secret.IsPlainName(s.Name) || s.Origin.IsExample
+	return !isPlainValue || !isPublic || p.matches(credentialName, s.Name)
 }
 
 // standInFor keeps the length and the encoding of a key, which a service checks when it starts. An example that is still to fill
