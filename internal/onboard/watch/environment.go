@@ -110,7 +110,7 @@ func (in *Init) keysFor(key, program string, variables map[string]variable, comm
 	} else if !p.IsDeployed {
 		p = hints.Proposal{}
 	}
-	return in.referToFiles(key, variables, in.originsOf(p, in.settingsOf(program)))
+	return in.referToFiles(key, variables, in.withoutOwnDotenv(key, variables, in.originsOf(p, in.settingsOf(program))))
 }
 
 var jvmSettingPattern = lazyregexp.New(`\bJAVA_TOOL_OPTIONS=|-XX:TieredStopAtLevel=|-XX:[+-]TieredCompilation|-Xint\b`)

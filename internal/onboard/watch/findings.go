@@ -19,6 +19,8 @@ type Findings struct {
 	// work could not be told from that of its host.
 	subscribers  []string
 	blurredGuest string
+	// dotenvReaders are the keys of the programs that have opened a file of [Options.dotenvPaths].
+	dotenvReaders []string
 
 	infer.Keys
 	// Place is the request with which the service takes one order after another, and PlaceWhy says how it was found.

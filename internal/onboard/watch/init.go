@@ -41,7 +41,8 @@ type Init struct {
 	isGiven  map[draft.Key]bool
 	foundEnv map[string]variable
 	// givenEnvByKey holds the variables of --env by the key of their program. Those for all programs have the empty key.
-	givenEnvByKey map[string]map[string]variable
+	givenEnvByKey  map[string]map[string]variable
+	dotenvUseByKey map[string]dotenvUse
 	// givenSettings are those of --env-file.
 	givenSettings []hints.Setting
 	// appAddressEnv holds the variables that lead the consumers to the app, if there is no isolation.
@@ -118,7 +119,7 @@ func NewInit(ctx context.Context, dir, name string) (*Init, error) {
 		Folder: folder, Secrets: &secret.Set{}, dir: dir, untriedSchemas: folder.Schemas, schemaBuildsByConsumer: map[string][]manifest.Command{},
 		isGiven: map[draft.Key]bool{}, foundEnv: map[string]variable{}, ownEnvByRole: map[string]map[string]string{},
 		givenEnvByKey: map[string]map[string]variable{}, appAddressEnv: map[string]variable{}, untriedSchemasByConsumer: map[string][]hints.Schema{},
-		proposedConsumers: map[string]hints.Proposal{}, whyLeftOutByName: map[string]string{},
+		proposedConsumers: map[string]hints.Proposal{}, whyLeftOutByName: map[string]string{}, dotenvUseByKey: map[string]dotenvUse{},
 	}, err
 }
 
@@ -233,7 +234,7 @@ func (in *Init) startAndRevise(ctx context.Context, start starter, revise revise
 func (in *Init) optionsFor(target targets.Target) Options {
 	m := in.Draft.Manifest
 	o := Options{
-		Target: target, Setup: m.Setup, QuotedNames: in.quotedNames, MayChangeRequest: true, Survey: in.surveyOptions(), SeeksAPIDocument: true, list: in.list,
+		Target: target, Setup: m.Setup, QuotedNames: in.quotedNames, MayChangeRequest: true, Survey: in.surveyOptions(), SeeksAPIDocument: true, list: in.list, dotenvPaths: in.dotenvPaths(),
 		OrderRule: m.Event.Order, IDRule: m.Event.ID, // only the user has set them so far
 		ShouldStop: in.shouldRestart, NeedsOwnDatabase: in.needsOwnDatabase, IsPortGuessed: in.port == 0, MayBeCache: in.isCacheOnTrial(),
 		MayAddTopics: !in.isGiven[Topic.Key()], ConfiguredTopics: in.Folder.Topics(), DestinationsInTLS: in.destinationsInTLS,

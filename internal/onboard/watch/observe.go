@@ -17,6 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/host/fileopens"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
@@ -87,6 +88,8 @@ type Options struct {
 	OnProgress func(text string)
 	// list is sent once, in place of any order.
 	list []manifest.Request
+	// dotenvPaths are the files of variables that the programs may read by themselves.
+	dotenvPaths []string
 	// recorder is set if the service gets only routes.
 	recorder *Recorder
 }
@@ -159,6 +162,7 @@ type watcher struct {
 	stuckSubscriptions []string
 	learning           outlook.Learning
 	isPollMeasured     bool
+	dotenvOpens        *fileopens.Counter
 	// delays waits for the goroutine that holds back the events of the watched orders.
 	delays sync.WaitGroup
 }
@@ -180,7 +184,9 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 			stop(errStopped)
 		}
 	}()
+	w.dotenvOpens = fileopens.Watch(w.dotenvPaths)
 	err := w.watch(watching)
+	w.finishDotenvReaders()
 	// A web framework may log its exception only after it has sent the answer.
 	if e, ok := errors.AsType[*target.TargetError](err); ok && e.Stage == target.StageOrder && e.Instance != "" && wait.Sleep(watching, quietTime) == nil {
 		err = live.Instances.Get(faults.App.Instance(0)).NewError(e.Stage, e.What, e.Mend)
@@ -268,6 +274,7 @@ func (w *watcher) watch(ctx context.Context) error {
 	if endDelays(); err != nil {
 		return err
 	}
+	w.finishDotenvReaders()
 	w.measurePoll()
 	if w.Target.Handlers != nil && w.found.Handlers.AreKnown() {
 		return w.watchOperationsOfHandlers(ctx, seen)
@@ -320,7 +327,8 @@ func (w *watcher) startRoles(ctx context.Context, startOthers func(context.Conte
 		return err
 	}
 	begin := time.Now()
-	if err := w.startApp(ctx); err != nil {
+	err = w.startApp(ctx)
+	if w.noteIfAppReadsDotenv(); err != nil {
 		return err
 	}
 	w.appStartTime = time.Since(begin)

@@ -134,7 +134,9 @@ func (o *offer) open(ctx context.Context) error {
 	if err := r.listen(cmp.Or(o.Target.App.Port, r.in.appPort(), hints.LocalPort(r.Command), hints.UsualPort(o.Target.App.Start), usualPort)); err != nil {
 		return err
 	}
-	o.awaitRestart(ctx)
+	if o.awaitRestart(ctx); len(r.Command) > 0 { // the command may read .env too
+		o.finishDotenvReaders()
+	}
 	o.hasRequests = true
 	for _, x := range r.proxy.Attach(ctx, o) {
 		r.tell("record", "%s. It had another answer before the restart, so you may have to repeat it.", describeExchange(x))

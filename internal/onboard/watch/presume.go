@@ -51,7 +51,7 @@ func (in *Init) watchesSchemaStep() bool {
 
 // revise is [Init.adapt], and may also take back what was presumed.
 func (in *Init) revise(ctx context.Context, f *Findings) (why string, err error) {
-	if why := cmp.Or(in.withdrawSchema(f), in.distrustSkippedWait(f)); why != "" {
+	if why := cmp.Or(in.settleDotenv(f), in.withdrawSchema(f), in.distrustSkippedWait(f)); why != "" {
 		return why, nil
 	}
 	if in.watchesSchemaStep() && f.Failure != nil && f.hasMissedTable {
@@ -64,7 +64,10 @@ func (in *Init) revise(ctx context.Context, f *Findings) (why string, err error)
 	if f.failsOnEvents(f.FailedProgram) {
 		in.suggestRealAnswer(f)
 	}
-	return in.withdrawAddresses(f), nil
+	if why := in.withdrawAddresses(f); why != "" || in.isFork && f.Failure != nil { // a process that is only tried may fail
+		return why, nil
+	}
+	return in.leaveDotenv(f), nil
 }
 
 // withdrawSchema also acts after a start that has worked. The files may be older than the tables that the service would create, and

@@ -234,7 +234,7 @@ func (in *Init) fork() *Init {
 	m.Consumers, m.Services, m.Destinations = maps.Clone(m.Consumers), maps.Clone(m.Services), maps.Clone(m.Destinations)
 	c.Draft.Notes, c.foundEnv, c.ownEnvByRole = maps.Clone(in.Draft.Notes), maps.Clone(in.foundEnv), maps.Clone(in.ownEnvByRole)
 	c.untriedSchemasByConsumer, c.schemaBuildsByConsumer = maps.Clone(in.untriedSchemasByConsumer), maps.Clone(in.schemaBuildsByConsumer)
-	c.proposedConsumers = maps.Clone(in.proposedConsumers)
+	c.proposedConsumers, c.dotenvUseByKey = maps.Clone(in.proposedConsumers), maps.Clone(in.dotenvUseByKey)
 	return &c
 }
 

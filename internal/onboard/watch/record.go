@@ -228,6 +228,9 @@ func (r *Recorder) revise(ctx context.Context, f *Findings) (why string, err err
 		if why = in.useQueueAsBroker(f); why == "" && r.last.unusable == nil {
 			why = in.addRelayToSilentService(r.untriedRelays, r.last.seen)
 		}
+		if in.settleDotenv(f); why == "" && r.last.unusable == nil {
+			why = in.leaveDotenv(f)
+		}
 	default:
 		if why = in.moveFinishedProcess(f.FailedProgram, r.last.seen); why == "" {
 			why, err = in.revise(ctx, f)

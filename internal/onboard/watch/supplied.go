@@ -32,6 +32,8 @@ func (in *Init) Supplied() (lines []Proposed) {
 		add(c.Database != nil && !in.isGiven[databaseKey(c.Key)], "tables", c.Key+" has a database of its own")
 	}
 	add(true, "variables", strings.Join(slices.Sorted(maps.Keys(in.foundEnv)), ", "))
+	own := in.programsWithOwnDotenv()
+	add(len(own) > 0, "settings", ".env is not exported to what reads it by itself: "+strings.Join(own, ", "))
 	add(m.Broker.Kind != "", "broker", strings.TrimPrefix(brokerkey.Line(m.Broker), "broker: "))
 	add(m.TLS, "tls", "true")
 	add(m.App.Port != 0 && m.App.Port != in.appPort(), "app.port", strconv.Itoa(m.App.Port))

@@ -149,12 +149,16 @@ func (u settingsUser) resolve(dir string, loaded loadedCompose, f *problemList) 
 	*u.settings, *u.env = nil, env
 }
 
-// forTrial removes the login of a Redis, because isolation leads to one that has no password and would refuse any.
 func (u settingsUser) forTrial(name, value string) string {
-	switch {
-	case !u.isIsolated:
+	if !u.isIsolated {
 		return value
-	case redisPasswordPattern.MatchString(name):
+	}
+	return WithoutRedisLogin(name, value)
+}
+
+// WithoutRedisLogin returns a variable's value for an isolated process, whose Redis has no password and would refuse any.
+func WithoutRedisLogin(name, value string) string {
+	if redisPasswordPattern.MatchString(name) {
 		return ""
 	}
 	return redisLoginPattern.ReplaceAllString(value, "$1")
