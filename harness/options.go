@@ -143,6 +143,7 @@ type Options struct {
 	Log *slog.Logger
 
 	firstDatabase databases.Kind // see [Options.For]
+	firstVersion  string
 	firstBroker   string
 	mayAddJobs    bool // if true, the run may start more jobs than Jobs
 }
@@ -232,6 +233,7 @@ func (o Options) claimsFor(target targets.Target, sc scenario.Scenario) []string
 // and none that would be replaced.
 func (o Options) For(target targets.Target) Options {
 	o.firstDatabase, o.firstBroker = databases.Of(target.Database.Kind).Kind, target.Broker.Kind
+	o.firstVersion = target.Database.Version
 	return o
 }
 
@@ -251,6 +253,9 @@ func (o Options) sessionOptions() session.Options {
 	}
 	if s.Stack.DatabaseSource, s.Database = source, databases.Kind(kind); !session.IsURL(source) {
 		s.Stack.DatabaseKind = cmp.Or(s.Database, o.firstDatabase)
+	}
+	if s.Stack.DatabaseKind == o.firstDatabase {
+		s.Stack.DatabaseVersion = o.firstVersion
 	}
 	return s
 }

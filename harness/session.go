@@ -72,6 +72,7 @@ func (s *Session) Run(ctx context.Context, target targets.Target, o Options) (Re
 		return Result{}, err
 	}
 	result, err := r.ExecuteWithPlaces(ctx)
+	result.NotReproduced = s.notReproduced(r.Target)
 	return secret.Masked(r.Options.Secrets, result), r.Options.Secrets.MaskError(err)
 }
 

@@ -81,7 +81,7 @@ func reportToTest(t testing.TB, result Result) {
 	if lines := report.IncidentLines(result, false); lines != nil {
 		t.Log("incidents:\n" + strings.Join(lines, "\n"))
 	}
-	for _, line := range append(report.UnjudgedProcessLines(result), report.LongOutageLine(result), report.QuickLine(result)) {
+	for _, line := range append(report.LeftOutLines(result), report.LongOutageLine(result), report.QuickLine(result)) {
 		if line != "" {
 			t.Log(line)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/builtin"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -102,8 +103,8 @@ func (c *doctorCommand) examineTarget(cmd *cobra.Command, targetName string) (fo
 	if err != nil {
 		return found, err
 	}
-	if names := unappliedSystemSettings(target); len(names) > 0 {
-		notes.printLabeledLine("left out", "ALTER SYSTEM for %s: set what your service depends on in the manifest's database.settings", strings.Join(names, ", "))
+	if names := manifest.UnappliedSystemSettings(target); len(names) > 0 {
+		notes.printLabeledLine("left out", "what the schema files set for the whole server, which is %s: set what your service depends on in the manifest's database.settings", strings.Join(names, ", "))
 	}
 	o.Progress = c.app.progressMeter.CallbackForTarget(target.Ref)
 	sessionOptions := o

@@ -2,9 +2,7 @@ package main
 
 import (
 	"fmt"
-	"maps"
 	"runtime"
-	"slices"
 	"strings"
 	"time"
 
@@ -13,10 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
 	"github.com/outboxtest/outboxtest/properties"
-	"github.com/outboxtest/outboxtest/targets"
 )
 
 // labeledLinePrinter prints the output lines of the subcommands doctor and init. Each line has a label and a text.
@@ -204,17 +199,4 @@ func roundDurationForDisplay(d time.Duration) time.Duration {
 		return d.Round(100 * time.Millisecond)
 	}
 	return d.Round(time.Millisecond)
-}
-
-// unappliedSystemSettings returns the settings that the schema files change with ALTER SYSTEM, and that a run does not get
-// in another way.
-func unappliedSystemSettings(t targets.Target) (names []string) {
-	for _, sql := range t.SchemaSQL {
-		names = append(names, sqlfile.SystemSettings(sql)...)
-	}
-	_, settings := manifest.DatabaseSettings(t.Manifest)
-	applied := append(slices.Collect(maps.Keys(settings)), "wal_level")
-	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(names))), func(name string) bool {
-		return slices.ContainsFunc(applied, func(other string) bool { return strings.EqualFold(name, other) })
-	})
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -184,6 +185,7 @@ func (c *replayCommand) writeReplay(out output.Output, dir string, in replayInpu
 	}
 	result := saved.toResult(targetName, c.commandLine(source), sc, elapsed)
 	report.SetUnjudgedProcesses(&result, in.target.Manifest, replayed.History)
+	result.NotReproduced = manifest.NotReproduced(in.target, "")
 	var page string
 	if saved.HistoryFile != "" && saveErr == nil {
 		page, saveErr = output.SavePage(replayOutputPath(dir, source, ".html"), result)
@@ -193,7 +195,7 @@ func (c *replayCommand) writeReplay(out output.Output, dir string, in replayInpu
 	c.printBackgroundHits(&b, source, replayed.BackgroundHits)
 	if c.outputFlags.Evidence.IsWanted() {
 		saved.printEvidence(&b, c.outputFlags.Evidence)
-		output.PrintLines(&b, append(report.PathLines(result), report.UnjudgedProcessLines(result)...))
+		output.PrintLines(&b, append(report.PathLines(result), report.LeftOutLines(result)...))
 	} else {
 		saved.printScreen(&b, result, page, out.Text.UseColor)
 	}

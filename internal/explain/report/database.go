@@ -16,6 +16,15 @@ func SetDatabase(e *Environment, kind databases.Kind, version string) {
 	}
 }
 
+// LeftOutLines returns a sentence for each process that the verdict leaves out, and for each thing that the trials' database has lacked.
+func LeftOutLines(r Result) []string {
+	lines := UnjudgedProcessLines(r)
+	for _, phrase := range r.NotReproduced {
+		lines = append(lines, replaceControlChars("Not reproduced: "+phrase+"."))
+	}
+	return lines
+}
+
 // database describes the database of the run.
 func (r Result) database() databases.Descriptor { return databases.Of(r.Environment.Database) }
 

@@ -96,7 +96,7 @@ func WriteMarkdown(w io.Writer, r Result) error {
 			fmt.Fprintf(&b, "\n%s\n", line)
 		}
 	}
-	for _, line := range UnjudgedProcessLines(r) {
+	for _, line := range LeftOutLines(r) {
 		fmt.Fprintf(&b, "\n%s\n", markdownInlineCode(line))
 	}
 	b.WriteString(markdownEvidence(r))

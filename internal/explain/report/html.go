@@ -80,7 +80,7 @@ func WriteHTML(w io.Writer, r Result) error {
 		Result: r, CoverageText: coverageText(r), VerdictDetails: r.verdictDetails(), NoteTexts: noteTexts(r.Notes),
 		CommandName: r.commandName(), QuickLine: QuickLine(r), LongOutageLine: LongOutageLine(r), ServicesLine: ServicesLine(r.Services), ShownIncidents: r.shownIncidents(),
 		Reasons: UnknownReasons(r), BugCounts: r.describeBugCounts(), TimeShares: activityTimeShares(r.Time),
-		ScopeLines: slices.Concat(furtherTrialLines(r), varyingEventsLines(r)), LeftOutLines: UnjudgedProcessLines(r), ShownPath: r.showPath(),
+		ScopeLines: slices.Concat(furtherTrialLines(r), varyingEventsLines(r)), LeftOutLines: LeftOutLines(r), ShownPath: r.showPath(),
 		ShownRoutes: r.showRoutes(), RouteRemarks: r.routeRemarks(),
 		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),

@@ -34,6 +34,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 		}
 	}
 	out.BuiltinConsumer, out.NotStarted, out.UnjudgedSubscribers = first.BuiltinConsumer, first.NotStarted, first.UnjudgedSubscribers
+	out.NotReproduced = first.NotReproduced
 	out.Services, out.Path, out.Operations = first.Services, mergePaths(parts), mergeOperations(parts)
 	out.Clock, out.Hops = mergeClocks(parts), mergeHops(parts)
 	out.Routes, out.SilentRoutes = mergeRoutes(parts), first.SilentRoutes

@@ -71,6 +71,8 @@ type Result struct {
 	BuiltinConsumer bool `json:"builtin_consumer,omitempty"`
 	// NotStarted is a map from a process that the manifest leaves out to the reason.
 	NotStarted map[string]string `json:"not_started,omitempty"`
+	// NotReproduced says in what the database of the trials has differed from the owner's.
+	NotReproduced []string `json:"not_reproduced,omitempty"`
 	// UnjudgedSubscribers are the roles that have received events, and are no consumers.
 	UnjudgedSubscribers []string `json:"unjudged_subscribers,omitempty"`
 	// Notes say what the user should know although it breaks no rule. Each note occurs once.

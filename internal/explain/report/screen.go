@@ -91,5 +91,5 @@ func RemarkLines(r Result) (lines []string) {
 	for _, text := range firstFew(texts, maxNotes) {
 		lines = append(lines, Wrap("", "Note: "+text)...)
 	}
-	return append(lines, wrapEach("", UnjudgedProcessLines(r)...)...)
+	return append(lines, wrapEach("", LeftOutLines(r)...)...)
 }

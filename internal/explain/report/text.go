@@ -69,7 +69,7 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 	if len(r.Services) > 0 {
 		writeLines(&b, Wrap("", ServicesLine(r.Services)))
 	}
-	writeLines(&b, wrapEach("", UnjudgedProcessLines(r)...))
+	writeLines(&b, wrapEach("", LeftOutLines(r)...))
 	if r.Verdict == properties.Pass {
 		writeLines(&b, Wrap("", "A pass is no proof: no event was lost, invented or applied twice at the points that were exercised."))
 		writeLines(&b, wrapEach("", varyingEventsLines(r)...))

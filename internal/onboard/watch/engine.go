@@ -4,18 +4,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"maps"
-	"os"
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/servers/database/engines"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
-	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/dumpfile"
+	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -63,28 +61,25 @@ func (in *Init) databaseOfGivenParts() (sign hints.Database) {
 
 // databaseOfDump reads the first lines of --schema. A repository may support several databases, and its owner uses this one.
 func (in *Init) databaseOfDump() hints.Database {
-	files := in.Draft.Manifest.Schema.Files
-	if !in.isGiven[Schema.Key()] || len(files) == 0 {
-		return hints.Database{}
-	}
-	const headBytes = 8 << 10
-	var head []byte
-	if file, err := os.Open(yamlfile.ResolvePath(in.dir, files[0])); err == nil { // the schema step reports a bad file
-		head, _ = io.ReadAll(io.LimitReader(file, headBytes))
-		_ = file.Close()
-	}
-	switch version := serverVersionPattern.FindString(string(head)); {
-	case strings.Contains(version, "MariaDB"):
-		return hints.Database{Kind: databases.MariaDB, IsExact: true, Source: files[0]}
-	case version != "":
-		return hints.Database{Kind: databases.MySQL, Source: files[0]}
-	case strings.Contains(string(head), "-- PostgreSQL database dump"):
-		return hints.Database{Kind: databases.Postgres, Source: files[0]}
-	}
-	return hints.Database{}
+	origin, file := in.originOfDump()
+	return hints.Database{Kind: origin.Kind, IsExact: origin.Kind == databases.MariaDB, Source: file}
 }
 
-var serverVersionPattern = lazyregexp.New(`(?m)^-- Server version.*|(?i:\)\s*ENGINE\s*=\s*InnoDB)`)
+// originOfDump prefers a file that names its server's version, because a file of roles may come before it.
+func (in *Init) originOfDump() (first sqlfile.Origin, name string) {
+	if !in.isGiven[Schema.Key()] {
+		return first, ""
+	}
+	for _, file := range in.Draft.Manifest.Schema.Files {
+		origin, _ := dumpfile.Inspect(yamlfile.ResolvePath(in.dir, file)) // the schema step reports a bad file
+		if origin.Version != "" {
+			return origin, file
+		} else if first.Kind == "" {
+			first, name = origin, file
+		}
+	}
+	return first, name
+}
 
 // useInstalledMySQL sets the kind for a service that does not show which of the two it runs on.
 func (in *Init) useInstalledMySQL(ctx context.Context, why string) error {

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
-	"regexp"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/dumpfile"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
@@ -64,20 +64,35 @@ func (in *Init) parseSetup(text string) (steps []manifest.SetupStep, _ error) {
 		return []manifest.SetupStep{{Request: parsed.Request, Port: parsed.Port}}, err
 	}
 	for _, file := range found.Files {
-		sql, err := fs.ReadFile(folder, file)
+		sql, err := readSetupFile(yamlfile.ResolvePath(in.dir, file))
 		if err != nil {
 			return nil, err
 		}
-		steps = append(steps, manifest.SetupStep{SQL: manifest.Escape(string(yamlfile.ToUTF8(sql)))})
+		steps = append(steps, manifest.SetupStep{SQL: manifest.Escape(string(sql))})
 	}
 	return steps, nil
 }
+
+func readSetupFile(path string) ([]byte, error) {
+	file, err := dumpfile.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = file.Close() }() // nothing was written
+	sql, err := io.ReadAll(file)
+	if sqlfile.IsArchive(sql) {
+		return nil, errors.New("it is an archive of pg_dump: give it with --schema")
+	}
+	return sql, err
+}
+
+var sqlFileNamePattern = lazyregexp.New(`(?i)\.(sql(\.(gz|bz2|xz|zst|lz4|zip|gpg))?|dump|backup)$`)
 
 // findSQLFiles returns the files of a text whose words are all SQL files, patterns for them, or folders with them.
 // For any other text it returns no file.
 func findSQLFiles(folder fs.FS, text string) (all hints.Migrations, err error) {
 	for _, word := range request.SplitPaths(text) {
-		isSQL := strings.HasSuffix(strings.ToLower(word), ".sql")
+		isSQL := sqlFileNamePattern.MatchString(word)
 		if isSQL && !strings.ContainsAny(word, "*?[") || isDump(folder, word) {
 			all.Files = append(all.Files, word) // the manifest reports a missing file
 			continue
@@ -97,21 +112,14 @@ func findSQLFiles(folder fs.FS, text string) (all hints.Migrations, err error) {
 	return all, err
 }
 
-var dumpStartPattern = regexp.MustCompile(`^` + sqlfile.ArchiveMagic + `|(?m)^-- (PostgreSQL database|MySQL|MariaDB) dump`)
-
-// isDump goes by the content, because dumps have all kinds of names.
+// isDump goes by the content, because dumps have all kinds of names. A script or a Java archive is a command, whatever it holds.
 func isDump(folder fs.FS, name string) bool {
 	dir, isOnDisk := folder.(manifest.Folder)
-	if info, err := fs.Stat(folder, name); !isOnDisk || err != nil || !info.Mode().IsRegular() {
+	if !isOnDisk || slices.Contains([]string{".sh", ".jar", ".pyz"}, path.Ext(name)) {
 		return false
 	}
-	file, err := os.Open(yamlfile.ResolvePath(string(dir), name))
-	if err != nil {
-		return false
-	}
-	defer file.Close()
-	start, err := io.ReadAll(io.LimitReader(file, 128))
-	return err == nil && dumpStartPattern.Match(start)
+	_, isDump := dumpfile.Inspect(yamlfile.ResolvePath(string(dir), name))
+	return isDump
 }
 
 // noteLeftOutMigrations names the files that init has found and not listed, so that the user can check that choice.

@@ -94,7 +94,24 @@ type LoginKeeper interface {
 	CreateLoginNames(ctx context.Context, user, database string) error
 	// ReadLoginSettings returns a function for the logins that are led to a database. It returns the settings, as NAME=value,
 	// that make a session of another user behave like one of such a login.
-	ReadLoginSettings(ctx context.Context, database string) (func(user, database string) []string, error)
+	ReadLoginSettings(ctx context.Context, database string) (func(user, database string, isOwnRole bool) []string, error)
+	// NoteSchemaLogin says that a program creates the schema with this login. It does so as the harness's user, and so owns nothing.
+	NoteSchemaLogin(user string)
+	// AdmitsOwnRole reports whether a login keeps its user, with the harness's password. Any other becomes the harness's user.
+	AdmitsOwnRole(Login) bool
+}
+
+// Login is that of a program of the target.
+type Login struct {
+	Program, User string
+	// Obstacle says why it cannot keep its user whatever the schema says, or is empty.
+	Obstacle string
+}
+
+// Imitator is a [Server] that knows where its databases differ from what the schema describes.
+type Imitator interface {
+	// Differences returns a phrase for each thing that the trials on the current templates have lacked.
+	Differences() []string
 }
 
 // Slot is a replication slot of a database. Its positions are byte positions in the write-ahead log (LSNs). A

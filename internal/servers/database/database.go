@@ -21,6 +21,8 @@ type Options struct {
 	URLOrStartMethod string
 	// BinDir is the folder with the server's programs. If it is empty, they are searched for.
 	BinDir string
+	// Version is the series to prefer in that search, such as 16. It may be empty.
+	Version string
 	// Settings override the default settings of a managed server.
 	Settings map[string]string
 	// Clock, if set, is the clock of a server that runs on this machine.

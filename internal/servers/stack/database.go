@@ -22,9 +22,12 @@ func (s *Stack) startDatabase(ctx context.Context, kind databases.Kind, dir stri
 	if s.Database != nil && s.Database.Image() != "" && s.Database.Descriptor().Kind == kind {
 		o.DatabaseSource = Container // a bad setting must not make Auto go on to download binaries
 	}
+	if kind != o.DatabaseKind {
+		o.DatabaseVersion = ""
+	}
 	return engines.Of(kind).Start(ctx, database.Options{
 		Options: server.Options{Dir: dir, Image: o.DatabaseImage, MaxLogBytes: o.MaxLogBytes, Guard: o.Guard, RunID: o.RunID},
-		Kind:    kind, URLOrStartMethod: o.DatabaseSource, BinDir: o.DatabaseBinDir, Settings: settings, Clock: s.Clock, FindEngine: s.containerEngine,
+		Kind:    kind, URLOrStartMethod: o.DatabaseSource, BinDir: o.DatabaseBinDir, Version: o.DatabaseVersion, Settings: settings, Clock: s.Clock, FindEngine: s.containerEngine,
 	}, o.DatabaseSeeds)
 }
 
@@ -47,6 +50,14 @@ func (s *Stack) UseDatabase(ctx context.Context, kind databases.Kind, settings m
 	previous := s.Database
 	s.Database, s.targetSettings = next, maps.Clone(settings)
 	return previous.Close()
+}
+
+// DatabaseDifferences is [database.Imitator.Differences], or nil for a server that knows of none.
+func (s *Stack) DatabaseDifferences() []string {
+	if imitator, ok := s.Database.(database.Imitator); ok {
+		return imitator.Differences()
+	}
+	return nil
 }
 
 // makeServerDir creates a folder for the data of servers. PostgreSQL may run as another user, who must be able to

@@ -44,6 +44,8 @@ type Options struct {
 	DatabaseSource string
 	// DatabaseBinDir is the folder with the server's programs. If it is empty, Start searches for them.
 	DatabaseBinDir string
+	// DatabaseVersion is the series to prefer in that search for a server of DatabaseKind. It may be empty.
+	DatabaseVersion string
 	// DatabaseSettings override the settings of a managed server, for example synchronous_commit: off.
 	DatabaseSettings map[string]string
 	// DatabaseSeeds lets the servers of several stacks begin from copies of one data folder. It may be nil.

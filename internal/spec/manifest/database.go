@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -16,6 +17,12 @@ type DatabaseServer struct {
 	Kind string `yaml:"kind,omitempty"`
 	// Settings is a map from the name of a server setting to its value. It works only with a server that the harness starts.
 	Settings map[string]string `yaml:"settings,omitempty"`
+	// Version is the series of the owner's server, such as 16 or 8.0. The trials use it if it is installed.
+	Version string `json:",omitempty" yaml:"version,omitempty"`
+	// Superuser is a login that has all rights, whatever the schema says of its role.
+	Superuser string `json:",omitempty" yaml:"superuser,omitempty"`
+	// NotReproduced is a map from something that the owner's server has to the reason why the trials lack it. Only reports use it.
+	NotReproduced map[string]string `json:",omitempty" yaml:"not-reproduced,omitempty"`
 }
 
 // DatabaseSettings returns the settings of the database server, and the key that holds them.
@@ -31,6 +38,9 @@ func OnDatabase(t Target, kind databases.Kind) Target {
 	if t.MySQLSchemaSQL != nil && databases.Of(kind).Dialect == databases.MySQLDialect {
 		t.SchemaSQL = t.MySQLSchemaSQL
 	}
+	if kind != databases.Of(t.Database.Kind).Kind {
+		t.Database.Version = ""
+	}
 	t.Database.Kind = string(kind)
 	return t
 }
@@ -41,6 +51,8 @@ type Postgres struct {
 	// a server that the harness starts.
 	Settings map[string]string `yaml:"settings,omitempty"`
 }
+
+var versionPattern = lazyregexp.New(`^\d+(\.\d+)*$`)
 
 // settingNamePattern matches the name of a setting. An extension's settings have a prefix with a dot.
 var settingNamePattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*(\.[A-Za-z_][A-Za-z0-9_]*)*$`)
@@ -97,19 +109,20 @@ func checkDatabase(m Manifest, f *problemList) {
 			f.add("claims", "%s is about replication slots, and %s has none; leave the claim out", claim, d.DisplayName)
 		}
 	}
-	whyReserved, example := whyPostgresSettingIsReserved, "as in postgresql.conf, such as statement_timeout"
-	ownValues := map[string]string{"wal_level": "logical"}
+	if version := m.Database.Version; version != "" && !versionPattern.MatchString(version) {
+		f.add("database.version", "%q is no version; write its first numbers, such as '16' or '8.0'", version)
+	}
+	example := "as in postgresql.conf, such as statement_timeout"
 	if d.Dialect == databases.MySQLDialect {
-		whyReserved, example = whyMySQLSettingIsReserved, "as SHOW VARIABLES does, such as sql_mode"
-		ownValues = map[string]string{"binlog_format": "row", "binlog_row_image": "full", "binlog_row_metadata": "full"}
+		example = "as SHOW VARIABLES does, such as sql_mode"
 	}
 	spellingByName := map[string]string{}
 	for _, written := range slices.Sorted(maps.Keys(settings)) {
 		key, name := settingsKey+"."+written, strings.ToLower(written)
-		switch why := whyReserved(name); {
+		switch why := WhySettingIsReserved(d.Dialect, name); {
 		case !settingNamePattern.MatchString(written):
 			f.add(key, "%q cannot be the name of a setting; write it %s", written, example)
-		case ownValues[name] != "" && strings.EqualFold(settings[written], ownValues[name]): // the harness sets the same
+		case HasSettingAnyway(d.Dialect, name, settings[written]):
 		case why != "":
 			f.add(key, "the harness depends on this setting, because %s; leave it out", why)
 		case spellingByName[name] != "":

@@ -1,13 +1,12 @@
 package manifest
 
 import (
-	"bytes"
 	"errors"
 	"hash/crc32"
 	"io"
 	"io/fs"
-	"os"
 
+	"github.com/outboxtest/outboxtest/internal/spec/dumpfile"
 	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
@@ -19,29 +18,35 @@ func readSchemaFile(dir fs.FS, name string) (string, error) {
 		text, err := fs.ReadFile(dir, name)
 		return string(yamlfile.ToUTF8(text)), err
 	}
-	file, err := os.Open(yamlfile.ResolvePath(string(folder), name))
+	file, err := dumpfile.Open(yamlfile.ResolvePath(string(folder), name))
 	if err != nil {
 		return "", err
 	}
-	defer file.Close()
-	checksum := crc32.NewIEEE()
-	start, err := io.ReadAll(io.TeeReader(io.LimitReader(file, sqlfile.PartSize), checksum))
-	if sqlfile.IsCutOff(start, endOf(file)) {
+	defer func() { _ = file.Close() }() // nothing was written
+	checksum, end := crc32.NewIEEE(), &lastBytes{}
+	content := io.TeeReader(file, io.MultiWriter(checksum, end))
+	start, err := io.ReadAll(io.LimitReader(content, sqlfile.PartSize))
+	if err == nil {
+		_, err = io.Copy(io.Discard, content)
+	}
+	switch isArchive := sqlfile.IsArchive(start); {
+	case err != nil:
+		return "", err
+	case !isArchive && sqlfile.IsCutOff(start, *end):
 		return "", errors.New(name + " is a dump that is cut off; make it again")
+	case !isArchive && len(start) < sqlfile.PartSize:
+		return string(start), nil
 	}
-	if err != nil || len(start) < sqlfile.PartSize && !bytes.HasPrefix(start, []byte(sqlfile.ArchiveMagic)) {
-		return string(yamlfile.ToUTF8(start)), err
-	}
-	_, err = io.Copy(checksum, file)
-	return sqlfile.Reference(name, checksum.Sum32()), err
+	return sqlfile.Reference(name, checksum.Sum32()), nil
 }
 
-// endOf returns enough to hold the end of a dump, also if statements were appended to it.
-func endOf(file *os.File) []byte {
-	info, err := file.Stat()
-	if err != nil {
-		return nil
+// lastBytes keeps enough to hold the end of a dump, also if statements were appended to it.
+type lastBytes []byte
+
+func (b *lastBytes) Write(more []byte) (int, error) {
+	if len(*b) > 2*sqlfile.PartSize {
+		*b = append((*b)[:0], (*b)[len(*b)-sqlfile.PartSize:]...)
 	}
-	end, _ := io.ReadAll(io.NewSectionReader(file, max(0, info.Size()-sqlfile.PartSize), sqlfile.PartSize)) // reading the whole file reports the error
-	return end
+	*b = append(*b, more...)
+	return len(more), nil
 }

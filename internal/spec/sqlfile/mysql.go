@@ -54,16 +54,16 @@ func finishedStatements(sql string, isLast bool) ([]mysqlStatement, part) {
 func (f *mysqlFile) readPart(sql string, isLast bool) (part, *Problem) {
 	if strings.HasPrefix(sql, "#!") {
 		return part{}, scriptProblem()
-	} else if strings.HasPrefix(sql, ArchiveMagic) {
+	} else if IsArchive([]byte(sql[:min(len(sql), HeadSize)])) {
 		return part{}, &Problem{What: "it is a dump of PostgreSQL", Fix: "choose that database, or give the output of mysqldump"}
 	}
 	all, result := finishedStatements(sql, isLast)
-	f.sql = sql
+	f.sql, f.isDump = sql, f.isDump || mysqlDumpPattern.MatchString(sql[:min(len(sql), HeadSize)])
 	f.noteNames(all)
 	countedBytes, offset := 0, 0
 	for _, s := range all {
 		text := s.text()
-		if f.isNeedless(text) {
+		if f.isNeedless(text) || f.isDump && f.changesSystemDatabase(s) { // mysqldump --all-databases has the accounts too
 			continue
 		}
 		if problem := f.check(s, text); problem != nil {
@@ -91,6 +91,7 @@ type mysqlFile struct {
 	objects map[string]bool
 	// isInSystemDatabase is true after a USE of one of the server's own databases.
 	isInSystemDatabase bool
+	isDump             bool
 }
 
 func newMySQLFile() *mysqlFile { return &mysqlFile{objects: map[string]bool{}} }
@@ -99,7 +100,7 @@ func (f *mysqlFile) noteNames(all []mysqlStatement) {
 	var used, written, created string
 	for _, s := range all {
 		text := s.text()
-		if m := createDatabasePattern.FindStringSubmatch(text); m != nil {
+		if m := createDatabasePattern.FindStringSubmatch(text); m != nil && !isSystemDatabase(m[1]) {
 			created = cmp.Or(created, m[1])
 		}
 		if s.textAt(0) == "use" && !isSystemDatabase(s.textAt(1)) {
@@ -123,6 +124,10 @@ func (f *mysqlFile) noteNames(all []mysqlStatement) {
 
 func isSystemDatabase(name string) bool {
 	return slices.Contains([]string{"mysql", "sys", "information_schema", "performance_schema"}, name)
+}
+
+func (f *mysqlFile) changesSystemDatabase(s mysqlStatement) bool {
+	return f.isInSystemDatabase && !slices.Contains([]string{"set", "select", "use"}, s.textAt(0))
 }
 
 func (f *mysqlFile) isNeedless(text string) bool {
@@ -149,7 +154,7 @@ func (f *mysqlFile) check(s mysqlStatement, text string) *Problem {
 		return problem(s.start, `\`+s.textAt(1)+" works only in the mysql client", "remove the line, or run the client with schema.run")
 	case mysqlTablespacePattern.MatchString(text):
 		return problem(s.start, "a tablespace belongs to the whole server", "remove the tablespaces from the file, or dump the database with --no-tablespaces")
-	case f.isInSystemDatabase && first != "set" && first != "select":
+	case f.changesSystemDatabase(s):
 		return problem(s.start, "it changes one of the server's own databases", keepOwnPart)
 	}
 	for i, t := range s.tokens {

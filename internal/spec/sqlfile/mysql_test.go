@@ -17,6 +17,7 @@ var mysqlCases = []struct{ name, file, want string }{
 		"CREATE DATABASE /*!32312 IF NOT EXISTS*/ `shop`;\nUSE `shop`\nALTER DATABASE `shop` CHARACTER SET utf8;\nDELIMITER ;;\n" +
 		"/*!50003 CREATE*/ /*!50017 DEFINER=`root`@`%`*/ /*!50003 TRIGGER t BEFORE INSERT ON shop.a FOR EACH ROW BEGIN SET NEW.b = 1; END */;;",
 		"/*!40101 SET NAMES utf8 */|ALTER DATABASE CHARACTER SET utf8|/*!50003 CREATE*/ /*!50017 */ /*!50003 TRIGGER t BEFORE INSERT ON a FOR EACH ROW BEGIN SET NEW.b = 1; END */"},
+	{"all databases", "-- MySQL dump 10.13\nCREATE DATABASE mysql; USE mysql; DROP TABLE user; USE shop; DROP TABLE a", "DROP TABLE a"},
 	{"the server", "CREATE USER a; GRANT ALL ON b.* TO a; FLUSH PRIVILEGES; SET a = 1, GLOBAL b = 2; DROP SCHEMA c; ALTER DATABASE d COLLATE e; SET @f = @@global.g", "SET @f = @@global.g"},
 	{"a table named like its database", "CREATE TABLE `örders`.örders (id int); CREATE VIEW v AS SELECT örders.id FROM a, örders.örders",
 		"CREATE TABLE örders (id int)|CREATE VIEW v AS SELECT örders.id FROM a, örders"},

@@ -7,9 +7,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
-// ArchiveMagic begins a file of pg_dump --format=custom.
-const ArchiveMagic = "PGDMP"
-
 // referencePrefix begins a command that no client has, so nothing can take a reference for an empty file.
 const referencePrefix = `\outboxtest-file `
 

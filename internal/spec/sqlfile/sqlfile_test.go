@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
 
 // cases has files with what is sent for them. A bar separates two statements, and a < stands before the rows of a COPY.
@@ -31,6 +33,11 @@ var cases = []struct{ name, file, want string }{
 	{"a role in a database", `ALTER ROLE me IN DATABASE "ä b" SET search_path = a`, "ALTER ROLE me SET search_path = a"},
 	{"pg_dump", "\\restrict k\nCREATE DATABASE shop; ALTER DATABASE shop OWNER TO me;\n\\connect shop\nSELECT 1; ALTER FUNCTION f(a int, b int) OWNER TO shop;" +
 		"GRANT ALL ON a TO me, shop WITH GRANT OPTION; ALTER DEFAULT PRIVILEGES FOR ROLE shop GRANT ALL ON TABLES TO me;\n\\unrestrict k", "SELECT 1;"},
+	{"settings of databases", "CREATE DATABASE a; ALTER DATABASE a SET jit = off; ALTER DATABASE b SET jit = on; ALTER DATABASE a SET TABLESPACE t;", "SET jit = off;"},
+	{"a name in quotes", "\\connect -reuse-previous=on \"dbname='a-b'\"\nALTER DATABASE \"a-b\" RESET jit; ALTER DATABASE c RESET ALL;", "RESET jit;"},
+	{"the roles of a dump", "--\n-- PostgreSQL database dump\nDROP ROLE a; CREATE ROLE a; GRANT a TO me WITH INHERIT TRUE GRANTED BY x;" +
+		`GRANT SELECT,MAINTAIN ON TABLE t TO "b c"; CREATE POLICY p ON t TO a, d USING (true); ALTER SCHEMA s OWNER TO pg_later;`,
+		`CREATE ROLE a;|need me|GRANT a TO me ;|need b c|GRANT SELECT ON TABLE t TO "b c";|need d|CREATE POLICY p ON t TO a, d USING (true);`},
 	{"init script", "SELECT 'CREATE DATABASE shop' WHERE true\\gexec\nGRANT ALL PRIVILEGES ON DATABASE shop TO me;\n\\c shop;\nCREATE USER shop; GRANT ALL ON a TO shop;",
 		"CREATE USER shop;|GRANT ALL ON a TO shop;"},
 }
@@ -43,6 +50,8 @@ func TestRead(t *testing.T) {
 			text := strings.Join(strings.Fields(s.SQL), " ")
 			if s.Kind == CopyFromStdin {
 				text += "<" + s.Rows
+			} else if s.Kind == NeedsRole {
+				text = "need " + s.Names[0]
 			}
 			texts = append(texts, text)
 		}
@@ -53,7 +62,7 @@ func TestRead(t *testing.T) {
 }
 
 func TestSystemSettings(t *testing.T) {
-	got := SystemSettings("alter system set Work_Mem='1MB'; SET jit = off;\n-- +goose Down\nALTER SYSTEM SET fsync = on")
+	got := SystemSettings("alter system set Work_Mem='1MB'; SET jit = off;\n-- +goose Down\nALTER SYSTEM SET fsync = on", databases.PostgresDialect)
 	if len(got) != 1 || got[0] != "work_mem" {
 		t.Errorf("got %q, want only work_mem", got)
 	}
@@ -61,14 +70,13 @@ func TestSystemSettings(t *testing.T) {
 
 func TestProblems(t *testing.T) {
 	for file, want := range map[string]string{
-		"#!/bin/sh\npsql":                        "schema.run",
-		"\\c a\n\\c b":                           "second database",
-		"\\i other.sql":                          "list that file",
-		"\\set name 1":                           "ON_ERROR_STOP=1",
-		"SELECT 'DROP TABLE a' \\gexec":          `\gexec works only in psql`,
-		"CREATE TABLESPACE t LOCATION '/t'":      "--no-tablespaces",
-		"ALTER USER a IN DATABASE b RESET ALL":   "your own server",
-		"ALTER DATABASE a SET timezone TO 'UTC'": "postgres.settings",
+		"#!/bin/sh\npsql":                      "schema.run",
+		"\\c a\n\\c b":                         "second database",
+		"\\i other.sql":                        "list that file",
+		"\\set name 1":                         "ON_ERROR_STOP=1",
+		"SELECT 'DROP TABLE a' \\gexec":        `\gexec works only in psql`,
+		"CREATE TABLESPACE t LOCATION '/t'":    "--no-tablespaces",
+		"ALTER USER a IN DATABASE b RESET ALL": "your own server",
 	} {
 		if _, problem := Read(file, Server{}); problem == nil || !strings.Contains(problem.What+problem.Fix, want) {
 			t.Errorf("%q: got %+v, want %q", file, problem, want)

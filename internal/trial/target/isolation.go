@@ -13,12 +13,12 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/isolate/login"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
-	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/driver"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -40,13 +40,15 @@ type isolation struct {
 	port     int
 	// createsSchema is true for the migration command, and for the app on the template database.
 	createsSchema bool
+	isPooled      bool
 	board         *wire.Board // that of the entrances
 	entrances     map[faults.Server]wire.Entrance
 	dialApp       func(context.Context) (net.Conn, error) // nil unless the instance may call the app
 	namespace     *isolate.Namespace                      // nil until open
 	dialed        dialedDatabases
 	destinations  []isolate.Destination
-	mysql         *login.MySQL // nil unless the database speaks that protocol
+	mysql         *login.MySQL           // nil unless the database speaks that protocol
+	ownRole       atomic.Pointer[string] // nil until a login has kept its user
 }
 
 // checkIsolation returns an error if the manifest has isolate, and this machine or its database does not allow that.
@@ -70,7 +72,7 @@ func newIsolation(l *Launcher, in *Instance) *isolation {
 	if builtin, _ := l.builtinRole(in.ID); !l.Target.Isolate || builtin != "" || in.container != nil {
 		return nil
 	}
-	return &isolation{launcher: l, name: in.ID.String(), role: in.ID.Role, createsSchema: in.group == nil, port: cmp.Or(l.Target.Process(in.ID.Role).Port, defaultIsolatedPort), entrances: map[faults.Server]wire.Entrance{}}
+	return &isolation{launcher: l, name: in.ID.String(), role: in.ID.Role, createsSchema: in.group == nil, isPooled: in.IsPooled, port: cmp.Or(l.Target.Process(in.ID.Role).Port, defaultIsolatedPort), entrances: map[faults.Server]wire.Entrance{}}
 }
 
 // addProxy returns the address of the new proxy in the namespace.
@@ -120,59 +122,6 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 	s.board.WatchBacklog(s.namespace.Backlog())
 	spec.Launch, spec.Env = s.namespace.Launch, slices.DeleteFunc(spec.Env, isInheritedProxySetting)
 	return nil
-}
-
-// loginReplacer wraps the connection to the server for a client that has dialed an address.
-type loginReplacer func(at isolate.Attempt, server net.Conn) io.ReadWriteCloser
-
-// databaseLogin returns what replaces a client's login to the database.
-func (s *isolation) databaseLogin(ctx context.Context, a manifest.DatabaseAddress) (loginReplacer, error) {
-	account := login.Account{User: a.User, Password: a.Password, Database: a.Name}
-	if s.dialect() == databases.MySQLDialect {
-		s.mysql = login.NewMySQL(account)
-		return func(at isolate.Attempt, server net.Conn) io.ReadWriteCloser {
-			return s.mysql.Wrap(server, func(database string) { s.dialed.add(at, database) })
-		}, nil
-	}
-	settingsFor, err := s.loginSettings(ctx, a)
-	return func(at isolate.Attempt, server net.Conn) io.ReadWriteCloser {
-		return login.Postgres(account, func(user, database string) []string {
-			s.dialed.add(at, database)
-			return settingsFor(user, database)
-		}).Wrap(server)
-	}, err
-}
-
-// loginSettings returns a function that prepares the names of a client's own login, and returns the settings of that login.
-func (s *isolation) loginSettings(ctx context.Context, a manifest.DatabaseAddress) (func(user, database string) []string, error) {
-	l := s.launcher
-	db, keepsLogins := l.Stack.Database.(database.LoginKeeper)
-	if !keepsLogins {
-		return func(string, string) []string { return nil }, nil
-	}
-	// A trial's logins cannot ask the server, which a fault may have taken away.
-	atStart, err := db.ReadLoginSettings(ctx, a.Name)
-	if err != nil {
-		return nil, err
-	}
-	return func(user, database string) []string {
-		databaseToCreate := database
-		if schema, files := manifest.SchemaOf(l.Target, s.role); len(files) > 0 && len(schema.Run) == 0 && !schema.ByApp && !schema.ByConsumer {
-			databaseToCreate = "" // no migration needs it, and creating it may outlast the timeout of a trial's first login
-		}
-		settings, err := atStart, db.CreateLoginNames(ctx, user, databaseToCreate)
-		if err == nil && s.createsSchema { // a migration may change its role, and log in again
-			settings, err = db.ReadLoginSettings(ctx, a.Name)
-		}
-		if err != nil {
-			l.Log.Debug("a login was not prepared", "err", err) // only a statement that depends on its names will fail
-		}
-		// The harness's own user has its settings anyway. PgBouncer would turn a login with settings away.
-		if user == a.User || !s.createsSchema && l.Target.Process(s.role).Pooler != "" {
-			return nil
-		}
-		return settings(user, database)
-	}, nil
 }
 
 func (s *isolation) dialect() databases.Dialect {
@@ -243,7 +192,7 @@ func (s *isolation) explain(e *TargetError) *TargetError {
 	}
 	e.Attempts = s.attempts()
 	e.Refused = s.describeRefused()
-	if fix := s.fixForUnreplacedName(e.Cause + "\n" + e.Log); fix != "" {
+	if fix := cmp.Or(s.fixForUnreplacedName(e.Cause+"\n"+e.Log), s.fixForMissingRight(e.Cause+"\n"+e.Log)); fix != "" {
 		e.Mend = fix
 	}
 	if addrs := isolate.RefusedTLSAddrs(e.Attempts); len(addrs) > 0 && e.Stage == StageExit && !s.launcher.Target.TLS {

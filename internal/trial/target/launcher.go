@@ -80,6 +80,7 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 	if err := l.keepDataOf(func() error { return l.createTemplates(ctx) }); err != nil {
 		return fmt.Errorf("prepare the template database: %w", err)
 	}
+	l.noteLoginsWithoutIsolation()
 	return l.installConnectWorker(ctx)
 }
 

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/spec/dumpfile"
 	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 	"github.com/outboxtest/outboxtest/targets"
@@ -29,7 +29,7 @@ func (l *Launcher) applySchemaFiles(ctx context.Context, session database.Sessio
 	}
 	err := session.ApplySchemaFiles(ctx, files)
 	if wrong, ok := errors.AsType[*database.SchemaError](err); ok {
-		return schemaFileError(l.Target, wrong.File, wrong.Problem)
+		return schemaFileError(l.Target, wrong.File, l.problemOfSchemaFile(wrong))
 	}
 	if lister, ok := session.(database.SlotLister); ok && err == nil {
 		l.schemaSlots, err = lister.ListLogicalSlots(ctx)
@@ -46,14 +46,18 @@ func openSchemaFile(t targets.Target, i int) (io.ReadCloser, error) {
 	if !sqlfile.IsReference(t.SchemaSQL[i]) {
 		return io.NopCloser(strings.NewReader(t.SchemaSQL[i])), nil
 	}
-	file, err := os.Open(yamlfile.ResolvePath(t.Dir, sqlfile.ReferredName(t.SchemaSQL[i])))
+	return dumpfile.Open(yamlfile.ResolvePath(t.Dir, sqlfile.ReferredName(t.SchemaSQL[i])))
+}
+
+// problemOfSchemaFile replaces the server's complaint if the file was never meant for such a server.
+func (l *Launcher) problemOfSchemaFile(wrong *database.SchemaError) sqlfile.Problem {
+	file, err := openSchemaFile(l.Target, wrong.File)
 	if err != nil {
-		return nil, err
+		return wrong.Problem
 	}
-	return struct {
-		io.Reader
-		io.Closer
-	}{yamlfile.NewUTF8Reader(file), file}, nil
+	defer func() { _ = file.Close() }() // nothing was written
+	head, _ := io.ReadAll(io.LimitReader(file, sqlfile.HeadSize))
+	return sqlfile.ExplainByHead(wrong.Problem, head, l.Stack.Database.Descriptor())
 }
 
 // CreateSchemaSlots gives a trial's database the replication slots that the schema files create.

@@ -43,6 +43,10 @@ func handshakeCases() []handshakeCase {
 			"the role has settings", postgres, message("", "\x00\x03\x00\x00options\x00-c jit=on\x00user\x00clerk\x00\x00"), ok,
 			ok, message("", "\x00\x03\x00\x00user\x00trial\x00database\x00db1\x00options\x00-c search_path=a,\\ b\\\\ -c jit=off -c jit=on\x00\x00"),
 		},
+		{
+			"the role keeps its name", postgres, message("", "\x00\x03\x00\x00user\x00limited\x00\x00"), message("R", "\x00\x00\x00\x05salt") + ok,
+			ok, message("", "\x00\x03\x00\x00user\x00limited\x00database\x00db1\x00\x00") + message("p", "md5"+md5Hex(md5Hex("wordlimited")+"salt")+"\x00"),
+		},
 		{"a cancellation", postgres, cancel, "", "", cancel},
 		{
 			"NATS", NATS(trialAccount()), "CONNECT {\"jwt\":\"j\",\"protocol\":1}\r\nPING\r\n", "INFO {\"max_payload\":1048576}\r\n",
@@ -56,11 +60,11 @@ func handshakeCases() []handshakeCase {
 	}...)
 }
 
-func settingsOfClerk(user, database string) []string {
+func settingsOfClerk(user, database string) Session {
 	if user != "clerk" || database != "clerk" {
-		return nil
+		return Session{KeepsUser: user == "limited"}
 	}
-	return []string{`search_path=a, b\`, "jit=off"}
+	return Session{Settings: []string{`search_path=a, b\`, "jit=off"}}
 }
 
 func TestAHandshakeReplacesOnlyTheLogin(t *testing.T) {

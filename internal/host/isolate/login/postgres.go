@@ -26,10 +26,17 @@ const (
 	authenticationSASLFinal    = 12
 )
 
+// Session describes what a client's login to PostgreSQL leads to.
+type Session struct {
+	// KeepsUser means that the client's own user logs in, with the account's password.
+	KeepsUser bool
+	// Settings are the session's defaults as NAME=value.
+	Settings []string
+}
+
 // Postgres returns a handshake that logs in with the account, whichever user and database the client names. The client
-// is asked for no password, and is offered no encryption. The function onLogin is told the client's own names first,
-// and returns the session's default settings as NAME=value.
-func Postgres(a Account, onLogin func(user, database string) (settings []string)) Handshake {
+// is asked for no password, and is offered no encryption. The function onLogin is told the client's own names first.
+func Postgres(a Account, onLogin func(user, database string) Session) Handshake {
 	return func(client, server io.ReadWriter) error {
 		for {
 			startup, err := readSized(client, nil)
@@ -47,10 +54,11 @@ func Postgres(a Account, onLogin func(user, database string) (settings []string)
 			case cancelRequest:
 				return write(server, startup)
 			default:
-				if err := write(server, rewriteStartup(startup, a, onLogin)); err != nil {
+				rewritten, account := rewriteStartup(startup, a, onLogin)
+				if err := write(server, rewritten); err != nil {
 					return err
 				}
-				return authenticate(client, server, a)
+				return authenticate(client, server, account)
 			}
 		}
 	}
@@ -69,10 +77,9 @@ func sized(body []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(4+len(body))), body...)
 }
 
-// rewriteStartup returns the startup message with the account's user and database, and with the settings for the names that
-// it had.
-func rewriteStartup(startup []byte, a Account, settingsFor func(user, database string) []string) []byte {
-	body := slices.Concat(startup[4:8], []byte("user\x00"+a.User+"\x00database\x00"+a.Database+"\x00"))
+// rewriteStartup returns the startup message for the session of the names that it had, and the account that logs in with it.
+func rewriteStartup(startup []byte, a Account, sessionFor func(user, database string) Session) ([]byte, Account) {
+	var body []byte
 	var user, database string
 	var options []string
 	for fields := bytes.Split(startup[8:], []byte{0}); len(fields) >= 2 && len(fields[0]) > 0; fields = fields[2:] {
@@ -87,12 +94,17 @@ func rewriteStartup(startup []byte, a Account, settingsFor func(user, database s
 			body = append(body, name+"\x00"+value+"\x00"...)
 		}
 	}
+	session := sessionFor(user, cmp.Or(database, user))
+	if session.KeepsUser {
+		a.User = user
+	}
+	body = slices.Concat(startup[4:8], []byte("user\x00"+a.User+"\x00database\x00"+a.Database+"\x00"), body)
 	// The server reads the options from left to right, and the other parameters after them. So whatever the client sets
 	// overrides these settings, as it overrides those of a role.
-	if options = append(asOptions(settingsFor(user, cmp.Or(database, user))), options...); len(options) > 0 {
+	if options = append(asOptions(session.Settings), options...); len(options) > 0 {
 		body = append(body, "options\x00"+strings.Join(options, " ")+"\x00"...)
 	}
-	return sized(append(body, 0))
+	return sized(append(body, 0)), a
 }
 
 func asOptions(settings []string) (options []string) {

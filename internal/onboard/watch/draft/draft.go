@@ -170,7 +170,7 @@ func shorthand(value any) string {
 	relay, _ := value.(manifest.Relay)
 	database, _ := value.(manifest.DatabaseServer)
 	switch ready, _ := value.(manifest.Ready); {
-	case database.Kind != "" && len(database.Settings) == 0:
+	case database.Kind != "" && len(database.Settings)+len(database.Version)+len(database.Superuser)+len(database.NotReproduced) == 0:
 		return database.Kind
 	case settings.File != "" && len(settings.Service)+len(settings.Only)+len(settings.Except) == 0:
 		return quote(settings.File)

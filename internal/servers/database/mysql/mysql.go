@@ -72,7 +72,7 @@ func (s *Server) startManaged(ctx context.Context, o database.Options) error {
 	s.password, s.logFile = server.NewPassword(), filepath.Join(o.Dir, string(o.Kind)+".log")
 	missing := &server.MissingError{Server: d.DisplayName, Fix: "name its folder with --database-bin, or " + installHint(o.Kind) + ", or give a server with --database URL"}
 	if way != server.Container {
-		found, err := findProgram(ctx, o.Kind, o.BinDir)
+		found, err := findProgram(ctx, o.Kind, o.BinDir, o.Version)
 		if err == nil {
 			return s.startLocal(ctx, o, found)
 		}

@@ -48,17 +48,12 @@ type program struct {
 	path string
 }
 
-// findProgram looks in binDir if that is set, and otherwise on the PATH and in the usual places.
-func findProgram(ctx context.Context, kind databases.Kind, binDir string) (program, error) {
-	dirs, where := []string{binDir, filepath.Join(binDir, "bin")}, "in "+binDir
-	if binDir == "" {
-		dirs, where = append(filepath.SplitList(os.Getenv("PATH")), "/usr/sbin", "/usr/libexec", "/usr/local/mysql/bin"), "on the PATH or in the usual places"
-		for _, prefix := range []string{"/opt/homebrew", "/usr/local"} {
-			found, _ := filepath.Glob(prefix + "/opt/" + string(kind) + "*/bin") // the pattern is valid
-			dirs = append(dirs, found...)
-		}
-	}
+// findProgram looks in binDir if that is set, and otherwise on the PATH and in the usual places. It prefers a program of
+// the series, which may be empty.
+func findProgram(ctx context.Context, kind databases.Kind, binDir, series string) (program, error) {
+	dirs, where := programDirs(kind, binDir)
 	name := map[databases.Kind]string{databases.MySQL: "mysqld", databases.MariaDB: "mariadbd"}[kind]
+	var first program
 	var firstErr error
 	for _, dir := range dirs {
 		path, err := filepath.EvalSymlinks(filepath.Join(dir, name))
@@ -69,12 +64,31 @@ func findProgram(ctx context.Context, kind databases.Kind, binDir string) (progr
 		if err == nil && found.kind != kind {
 			err = fmt.Errorf("%s is %s, which --database %s chooses", filepath.Join(dir, name), databases.Of(found.kind).DisplayName, found.kind)
 		}
-		if err == nil {
+		switch {
+		case err != nil:
+			firstErr = cmp.Or(firstErr, err)
+		case series == "", databases.IsOfSeries(found.text, series):
 			return found, nil
+		default:
+			first = cmp.Or(first, found)
 		}
-		firstErr = cmp.Or(firstErr, err)
+	}
+	if first.path != "" {
+		return first, nil
 	}
 	return program{}, cmp.Or(firstErr, fmt.Errorf("no %s %s", name, where))
+}
+
+func programDirs(kind databases.Kind, binDir string) (dirs []string, where string) {
+	if binDir != "" {
+		return []string{binDir, filepath.Join(binDir, "bin")}, "in " + binDir
+	}
+	dirs = append(filepath.SplitList(os.Getenv("PATH")), "/usr/sbin", "/usr/libexec", "/usr/local/mysql/bin")
+	for _, prefix := range []string{"/opt/homebrew", "/usr/local"} {
+		found, _ := filepath.Glob(prefix + "/opt/" + string(kind) + "*/bin") // the pattern is valid
+		dirs = append(dirs, found...)
+	}
+	return dirs, "on the PATH or in the usual places"
 }
 
 func inspectProgram(ctx context.Context, path string) (program, error) {
@@ -93,7 +107,7 @@ func inspectProgram(ctx context.Context, path string) (program, error) {
 // InstalledKind returns the kind of server in binDir, or on this machine if binDir is empty. It returns "" if there is none.
 func InstalledKind(ctx context.Context, binDir string) databases.Kind {
 	for _, kind := range []databases.Kind{databases.MySQL, databases.MariaDB} {
-		if _, err := findProgram(ctx, kind, binDir); err == nil {
+		if _, err := findProgram(ctx, kind, binDir, ""); err == nil {
 			return kind
 		}
 	}

@@ -11,14 +11,20 @@ import (
 	"strconv"
 )
 
-// readArchive returns the SQL in a dump of the custom format. pg_restore connects to no server, so the statements pass the
+// archive is a dump in one of the formats custom, tar and directory. The last has a folder.
+type archive struct {
+	content io.Reader
+	folder  string
+}
+
+// readArchive returns the SQL in an archive. pg_restore connects to no server, so the statements pass the
 // same checks as those of a plain dump. The caller calls stop.
-func (p *Server) readArchive(ctx context.Context, archive io.Reader) (sql io.Reader, stop func()) {
+func (p *Server) readArchive(ctx context.Context, source archive) (sql io.Reader, stop func()) {
 	r, w := io.Pipe()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		w.CloseWithError(p.writeArchiveAsSQL(ctx, archive, w))
+		w.CloseWithError(p.writeArchiveAsSQL(ctx, source, w))
 	}()
 	return r, func() {
 		_ = r.Close() // it never fails, and it ends pg_restore
@@ -26,15 +32,25 @@ func (p *Server) readArchive(ctx context.Context, archive io.Reader) (sql io.Rea
 	}
 }
 
-func (p *Server) writeArchiveAsSQL(ctx context.Context, archive io.Reader, sql io.Writer) error {
+func (p *Server) writeArchiveAsSQL(ctx context.Context, source archive, sql io.Writer) error {
 	program := p.newestRestoreProgram(ctx)
 	if program == "" {
-		return errors.New("a dump in the custom format needs pg_restore, which is not installed")
+		return errors.New("such a dump needs pg_restore, which is not installed")
 	}
 	var complaint bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, "--file=-", "--no-tablespaces")
-	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = serverEnvironment(), archive, sql, &complaint
-	if err := cmd.Run(); err != nil {
+	cmd.Env, cmd.Stdout, cmd.Stderr = serverEnvironment(), sql, &complaint
+	if p.IsManaged() { // only then does it write the settings of the database and of its roles
+		cmd.Args = append(cmd.Args, "--create")
+	}
+	if source.folder != "" {
+		cmd.Args = append(cmd.Args, "--", source.folder)
+	} else {
+		cmd.Stdin = source.content
+	}
+	if err := cmd.Run(); bytes.Contains(complaint.Bytes(), []byte("unsupported version")) {
+		return fmt.Errorf("a newer pg_dump has written it than %s can read, so put its pg_restore on the PATH", program)
+	} else if err != nil {
 		return fmt.Errorf("%s cannot read it (%w): %.300s", program, err, bytes.TrimSpace(complaint.Bytes()))
 	}
 	return nil

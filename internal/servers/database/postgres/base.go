@@ -14,6 +14,8 @@ type base struct {
 	slots []database.LogicalSlot
 	// transactionID is later than those of all its rows.
 	transactionID string
+	settings      []string
+	facts         schemaFacts
 }
 
 // SetTemplateOnBase implements [database.BaseKeeper].
@@ -28,7 +30,8 @@ func (p *Server) SetTemplateOnBase(ctx context.Context, key string, load, apply 
 		}
 		p.shareBase(ctx, b)
 	}
-	return b.slots, p.setTemplateFrom(ctx, b.quotedName(), apply)
+	p.facts.set(b.facts)
+	return b.slots, p.setTemplateFrom(ctx, &template{Database: b.Database, settings: b.settings}, apply)
 }
 
 func (p *Server) loadBase(ctx context.Context, key string, load database.CreateSchema) (*base, error) {
@@ -36,8 +39,9 @@ func (p *Server) loadBase(ctx context.Context, key string, load database.CreateS
 	if err != nil {
 		return nil, err
 	}
-	b := &base{Database: db, key: key}
-	return b, (&template{Database: db}).create(ctx, emptyDatabase, func(ctx context.Context, s database.Session) (err error) {
+	b, loaded := &base{Database: db, key: key}, &template{Database: db}
+	p.facts.set(schemaFacts{})
+	err = loaded.create(ctx, nil, func(ctx context.Context, s database.Session) (err error) {
 		if err := load(ctx, s); err != nil {
 			return err
 		}
@@ -52,6 +56,8 @@ func (p *Server) loadBase(ctx context.Context, key string, load database.CreateS
 		b.transactionID = row["id"]
 		return err
 	})
+	b.settings, b.facts = loaded.settings, p.facts.get()
+	return b, err
 }
 
 // loadedSeed is a copy of the files of a server with a base.

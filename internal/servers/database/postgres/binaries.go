@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
 
 // minMajorVersion is the oldest PostgreSQL that has DROP DATABASE WITH (FORCE).
@@ -37,9 +39,24 @@ func commonInstallDirs() []string {
 	}
 }
 
-// findBinaries returns the first usable PostgreSQL in the search path, which has the format of the PATH variable.
-// If the search path has none, findBinaries returns the newest PostgreSQL in the given installation folders.
-func findBinaries(ctx context.Context, path string, places []string) (binaries, error) {
+// findBinaries returns a PostgreSQL of the series if one is installed. Otherwise it returns the first usable one in the search path,
+// which has the format of the PATH variable, or else the newest one in the given installation folders.
+func findBinaries(ctx context.Context, path string, places []string, series string) (binaries, error) {
+	if series == "" {
+		return findAnyBinaries(ctx, path, places)
+	}
+	for _, place := range slices.Concat(filepath.SplitList(path), places) {
+		programs, _ := filepath.Glob(filepath.Join(place, "postgres")) // a folder of the PATH may be no valid pattern
+		for _, program := range slices.DeleteFunc(programs, func(name string) bool { return !filepath.IsAbs(name) }) {
+			if found, err := binariesIn(ctx, filepath.Dir(program)); err == nil && databases.IsOfSeries(found.version, series) {
+				return found, nil
+			}
+		}
+	}
+	return findAnyBinaries(ctx, path, places)
+}
+
+func findAnyBinaries(ctx context.Context, path string, places []string) (binaries, error) {
 	var errs []error
 	for _, dir := range filepath.SplitList(path) {
 		if !filepath.IsAbs(dir) {

@@ -35,6 +35,11 @@ func TestFindBinaries(t *testing.T) {
 		t.Fatal(err)
 	}
 	all := []string{filepath.Join(root, "*", "bin")}
+	for series, want := range map[string]int{"17": 17, "16": 15, "1": 15} {
+		if got, err := findBinaries(t.Context(), place("15"), all, series); got.majorVersion != want {
+			t.Errorf("for the series %s: got %+v, %v", series, got, err)
+		}
+	}
 	for _, test := range []struct {
 		name, path string
 		places     []string
@@ -52,7 +57,7 @@ func TestFindBinaries(t *testing.T) {
 		{"nothing", root + ":relative", []string{filepath.Join(root, "absent")}, "", 0, "no postgres on the PATH"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			got, err := findBinaries(t.Context(), test.path, test.places)
+			got, err := findBinaries(t.Context(), test.path, test.places, "")
 			if test.err != "" {
 				if err == nil || !strings.Contains(err.Error(), test.err) {
 					t.Errorf("got %v, want %q", err, test.err)

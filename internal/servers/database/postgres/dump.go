@@ -21,16 +21,20 @@ type serverState struct {
 	roles string
 	// loginStatements have created the names of [Server.CreateLoginNames].
 	loginStatements []string
+	settings        []string // of the database
+	facts           schemaFacts
 	// A row may hold a transaction id or a WAL position as its cursor. That must not be in another server's future.
 	transactionID, walPosition int64
 }
 
-// readState uses up one transaction id.
+// readState uses up one transaction id. It leaves out what [Server.settleRights] and [Server.openLogins] change after a schema step.
 func (p *Server) readState(ctx context.Context) (s serverState, err error) {
 	const sql = `SELECT concat(
-		(SELECT string_agg(concat_ws(' ', rolname, rolsuper, rolcanlogin, rolreplication, rolconfig), ',' ORDER BY rolname) FROM pg_roles),
+		(SELECT string_agg(concat_ws(' ', rolname, CASE WHEN rolname = ANY ($1) THEN NULL ELSE (rolsuper, rolreplication) END, rolconfig), ',' ORDER BY rolname)
+			FROM pg_roles WHERE rolname !~ '^` + retiredPrefix + `'),
 		(SELECT count(*) FROM pg_auth_members)), txid_current(), (pg_current_wal_insert_lsn() - '0/0')::bigint`
-	err = p.monitorConn.scanRow(ctx, sql, nil, &s.roles, &s.transactionID, &s.walPosition)
+	s.facts = p.facts.get()
+	err = p.monitorConn.scanRow(ctx, sql, []any{s.facts.dumpRoles}, &s.roles, &s.transactionID, &s.walPosition)
 	return s, err
 }
 
@@ -52,7 +56,9 @@ func (p *Server) Dump(ctx context.Context, name, path string) (_ *database.Dump,
 		return nil, err
 	}
 	source, err := p.readState(ctx)
-	source.loginStatements = p.loginNames.statements()
+	if source.loginStatements = p.loginNames.statements(); err == nil {
+		source.settings, err = p.readDatabaseSettings(ctx, name)
+	}
 	return &database.Dump{Path: path, Source: source}, err
 }
 
@@ -76,6 +82,7 @@ func (p *Server) Restore(ctx context.Context, name string, d *database.Dump) err
 	if err := p.createLoginNamesBy(ctx, source.loginStatements); err != nil {
 		return err
 	}
+	p.facts.add(source.facts)
 	state, err := p.readState(ctx)
 	if err == nil && state.roles != source.roles {
 		return errors.New("the dump's server has other roles")
@@ -83,20 +90,23 @@ func (p *Server) Restore(ctx context.Context, name string, d *database.Dump) err
 	if err == nil {
 		err = p.catchUpWith(ctx, source)
 	}
+	if err == nil {
+		err = p.runClient(ctx, name, "psql", "--no-psqlrc", "--quiet", "--set", "ON_ERROR_STOP=1", "--single-transaction", "--file", d.Path)
+	}
 	if err != nil {
 		return err
 	}
-	return p.runClient(ctx, name, "psql", "--no-psqlrc", "--quiet", "--set", "ON_ERROR_STOP=1", "--single-transaction", "--file", d.Path)
+	return p.furnish(ctx, name, source.settings, nil)
 }
 
 // catchUpWith uses up transaction ids and WAL positions until those of another server are in the past.
 func (p *Server) catchUpWith(ctx context.Context, source serverState) error {
 	state, err := p.readState(ctx)
-	for err == nil && (state.transactionID < source.transactionID || state.walPosition < source.walPosition) {
-		if state.walPosition < source.walPosition {
-			_, err = p.AdvanceWAL(ctx)
-		}
-		if err == nil {
+	if err == nil {
+		err = p.useUpIDs(ctx, source.transactionID-state.transactionID)
+	}
+	for err == nil && state.walPosition < source.walPosition {
+		if _, err = p.AdvanceWAL(ctx); err == nil {
 			state, err = p.readState(ctx)
 		}
 	}

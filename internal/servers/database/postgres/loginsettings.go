@@ -11,8 +11,10 @@ import (
 
 // loginSettings holds what PostgreSQL would set for a session because of the names in its login.
 type loginSettings struct {
-	stored     []storedSetting // those that override others come last
-	schemas    []string
+	stored  []storedSetting // those that override others come last
+	schemas []string
+	// privileged are the settings that only a superuser may send.
+	privileged []string
 	searchPath string // the server's own
 }
 
@@ -20,7 +22,7 @@ type loginSettings struct {
 type storedSetting struct{ Role, Database, Assignment string }
 
 // ReadLoginSettings returns the settings for the logins that are led to a database.
-func (p *Server) ReadLoginSettings(ctx context.Context, database string) (func(user, database string) []string, error) {
+func (p *Server) ReadLoginSettings(ctx context.Context, database string) (func(user, database string, isOwnRole bool) []string, error) {
 	var s loginSettings
 	conn, err := connect(ctx, p.connConfigForDatabase(database))
 	if err != nil {
@@ -37,6 +39,9 @@ func (p *Server) ReadLoginSettings(ctx context.Context, database string) (func(u
 	if err == nil {
 		err = conn.QueryRow(ctx, "SELECT array_agg(nspname::text), current_setting('search_path') FROM pg_namespace").Scan(&s.schemas, &s.searchPath)
 	}
+	if err == nil && len(s.stored) > 0 {
+		s.privileged, err = queryTexts(ctx, conn, "SELECT name FROM pg_settings WHERE context <> 'user'")
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read the settings of PostgreSQL's roles: %w", err)
 	}
@@ -45,12 +50,14 @@ func (p *Server) ReadLoginSettings(ctx context.Context, database string) (func(u
 
 // of returns the settings, as NAME=value, that make a session of another user behave like one of this login. A later one
 // overrides an earlier one.
-func (s loginSettings) of(user, database string) (assignments []string) {
+func (s loginSettings) of(user, database string, isOwnRole bool) (assignments []string) {
 	const searchPathIs, ownSchema = "search_path=", `"$user"`
 	searchPath := s.searchPath
 	for _, stored := range s.stored {
 		if (stored.Role == "" || stored.Role == user) && (stored.Database == "" || stored.Database == database) {
-			assignments = append(assignments, stored.Assignment)
+			if name, _, _ := strings.Cut(stored.Assignment, "="); !isOwnRole || !slices.Contains(s.privileged, name) {
+				assignments = append(assignments, stored.Assignment)
+			}
 			if value, ok := strings.CutPrefix(stored.Assignment, searchPathIs); ok {
 				searchPath = value
 			}

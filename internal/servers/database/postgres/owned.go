@@ -13,11 +13,12 @@ import (
 // AddTemplate creates the template of a database that belongs to the owner alone. From now on [Server.NewDatabase] also
 // copies that template, until the next call of [Server.SetTemplate].
 func (p *Server) AddTemplate(ctx context.Context, owner string, apply database.CreateSchema) error {
-	t, err := p.newTemplate(ctx, emptyDatabase, apply)
-	if err == nil {
-		p.template.Load().setOwned(owner, t)
+	t, err := p.newTemplate(ctx, nil, apply)
+	if err != nil {
+		return err
 	}
-	return err
+	p.template.Load().setOwned(owner, t)
+	return p.openLogins(ctx)
 }
 
 // KeepAsTemplate turns an owned database into the template for its owner. Nobody may use the database afterwards, and

@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/host/clock"
@@ -46,8 +47,11 @@ type Server struct {
 	image        string // empty unless the server runs in a container
 	logFile      string // empty for an external server
 	loginNames   loginNames
-	clock        *clock.Clock // nil unless the server is on it
-	usesSCRAM    atomic.Bool  // see [Server.RequireSCRAM]
+	facts        sharedFacts
+	// limitedStandIns has the names of the roles that [Server.limitDumpRoles] has changed for any template.
+	limitedStandIns sync.Map
+	clock           *clock.Clock // nil unless the server is on it
+	usesSCRAM       atomic.Bool  // see [Server.RequireSCRAM]
 
 	monitorConn *adminConn // queries the server's activity
 	createConn  *adminConn // creates databases
@@ -79,7 +83,7 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 		return nil, err
 	}
 	if p.IsManaged() {
-		shieldFromSettings(p.config, o.Settings)
+		shieldFromSettings(p.config, func(name string) bool { return hasSetting(o.Settings, name) })
 		p.config.RuntimeParams["default_transaction_read_only"] = "off" // the job goes on using a server that a trial has demoted
 	}
 	p.monitorConn, p.createConn, p.dropConn = &adminConn{config: p.config}, &adminConn{config: p.configForCreatingDatabases()}, &adminConn{config: p.config}
@@ -198,7 +202,7 @@ func localBinaries(ctx context.Context, o Options) (binaries, error) {
 	if o.BinDir != "" {
 		return binariesIn(ctx, o.BinDir)
 	}
-	return findBinaries(ctx, os.Getenv("PATH"), commonInstallDirs())
+	return findBinaries(ctx, os.Getenv("PATH"), commonInstallDirs(), o.Version)
 }
 
 // checkVersion makes the first connection and checks that the server is new enough.

@@ -23,6 +23,10 @@ const (
 	codeUndefinedTable       = "42P01"
 	codeUndefinedObject      = "42704"
 	codeUndefinedFunction    = "42883"
+	codeInvalidValue         = "22023"
+	codeInvalidName          = "42602"
+	codeMissingPrivilege     = "42501"
+	codeFixedSetting         = "55P02"
 )
 
 // schemaSession sends the statements of schema files one at a time. A file for psql expects each statement to commit

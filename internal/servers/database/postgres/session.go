@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/spec/dumpfile"
 	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
 )
 
@@ -67,7 +68,7 @@ func (s *writeSession) ApplySchemaFiles(ctx context.Context, files []io.Reader) 
 		if !sender.isInTransaction() {
 			lastCleanStart = i
 		}
-		if err := s.applyFileOrArchive(ctx, sender, i, bufio.NewReader(file)); err != nil {
+		if err := s.applyFileOrArchive(ctx, sender, i, file); err != nil {
 			return err
 		}
 	}
@@ -77,29 +78,34 @@ func (s *writeSession) ApplySchemaFiles(ctx context.Context, files []io.Reader) 
 	return nil
 }
 
-func (s *writeSession) applyFileOrArchive(ctx context.Context, sender *schemaSession, i int, file *bufio.Reader) error {
-	if start, _ := file.Peek(len(sqlfile.ArchiveMagic)); string(start) != sqlfile.ArchiveMagic { // a file may be shorter
-		return applySchemaFile(ctx, s.conn, sender, i, file)
+func (s *writeSession) applyFileOrArchive(ctx context.Context, sender *schemaSession, i int, raw io.Reader) error {
+	file := bufio.NewReader(raw)
+	if start, _ := file.Peek(sqlfile.HeadSize / 2); !sqlfile.IsArchive(start) { // a file may be shorter
+		return s.applySchemaFile(ctx, sender, i, file)
 	}
-	sql, stop := s.server.readArchive(ctx, file)
+	source := archive{content: file}
+	if opened, ok := raw.(*dumpfile.File); ok {
+		source.folder = opened.Folder
+	}
+	sql, stop := s.server.readArchive(ctx, source)
 	defer stop()
-	err := applySchemaFile(ctx, s.conn, sender, i, sql)
+	err := s.applySchemaFile(ctx, sender, i, sql)
 	if wrong, ok := errors.AsType[*database.SchemaError](err); ok {
 		wrong.Position = 0 // an archive has no lines
 	}
 	return err
 }
 
-func applySchemaFile(ctx context.Context, conn *pgx.Conn, sender *schemaSession, i int, file io.Reader) error {
-	roles, err := listRoles(ctx, conn)
+func (s *writeSession) applySchemaFile(ctx context.Context, sender *schemaSession, i int, file io.Reader) error {
+	roles, err := listRoles(ctx, s.conn)
 	if err != nil {
 		return err
 	}
-	for statement, problem := range sqlfile.Stream(file, sqlfile.Server{Roles: roles, IsManaged: sender.isServerManaged}) {
+	for statement, problem := range sqlfile.Stream(file, sqlfile.Server{Roles: roles, IsManaged: sender.isServerManaged, MajorVersion: s.server.majorVersion}) {
 		if problem != nil {
 			return &database.SchemaError{File: i, Problem: *problem}
 		}
-		if err := sender.run(ctx, statement); err != nil {
+		if err := s.applyStatement(ctx, sender, statement); err != nil {
 			problem := problemOfRejectedSQL(err, statement.Offset)
 			problem.Position = cmp.Or(problem.Position, statement.Offset+1)
 			return &database.SchemaError{File: i, Problem: problem}
@@ -108,7 +114,40 @@ func applySchemaFile(ctx context.Context, conn *pgx.Conn, sender *schemaSession,
 	if err := sender.commit(ctx); err != nil {
 		return &database.SchemaError{File: i, Problem: problemOfRejectedSQL(err, 0)}
 	}
-	return restoreSearchPath(ctx, conn)
+	return restoreSearchPath(ctx, s.conn)
+}
+
+func (s *writeSession) applyStatement(ctx context.Context, sender *schemaSession, statement sqlfile.Statement) error {
+	p := s.server
+	if statement.Kind == sqlfile.DatabaseSetting {
+		return s.applyDatabaseSetting(ctx, sender, statement)
+	}
+	if statement.Kind == sqlfile.NeedsRole {
+		return p.addDumpRole(ctx, s.conn, statement.Names[0])
+	}
+	if p.IsManaged() && len(statement.Names) > 0 {
+		if err := retireStandIns(ctx, s.conn, statement.Names); err != nil {
+			return err
+		}
+	}
+	return sender.run(ctx, statement)
+}
+
+// applyDatabaseSetting goes on without a setting that this server does not take, such as a locale that the machine lacks.
+func (s *writeSession) applyDatabaseSetting(ctx context.Context, sender *schemaSession, statement sqlfile.Statement) error {
+	name, assignment := statement.Names[0], statement.SQL
+	if !isDatabaseSettingKept(name) {
+		s.server.noteDifference("%s (a schema file sets that for the database, and the trials depend on their own value)", name)
+		return nil
+	}
+	statement.SQL = "ALTER DATABASE " + quoteName(s.DatabaseName()) + " " + assignment
+	isRefused, err := sender.try(ctx, statement, codeInvalidValue, codeUndefinedObject, codeFixedSetting, codeMissingPrivilege, codeInvalidName)
+	if isRefused {
+		s.server.noteDifference("%s (a schema file sets that for the database, and this server refuses it)", name)
+	} else if err == nil && name == "search_path" { // psql would get it with its next connection
+		err = sender.exec(ctx, assignment)
+	}
+	return err
 }
 
 // problemOfRejectedSQL describes an error for a statement that begins after so many characters. The position is 0 if
@@ -129,7 +168,7 @@ func problemOfRejectedSQL(err error, offset int) sqlfile.Problem {
 		}
 	}
 	if strings.HasPrefix(pgErr.Message, `role "`) {
-		p.Fix = "remove the role from the file: the target logs in as a user of outboxtest, which owns the whole database"
+		p.Fix = "put CREATE ROLE for it into a file, and list that file first; pg_dumpall --roles-only writes such a file"
 	} else if strings.HasPrefix(pgErr.Message, `extension "`) {
 		p.Fix = "install the extension, or let outboxtest start PostgreSQL from an image that has it"
 	} else if pgErr.Code == codeUndefinedSchema {

@@ -42,19 +42,26 @@ func (p *Server) CheckSettings(ctx context.Context, settings map[string]string) 
 
 // shieldFromSettings keeps the harness's sessions on PostgreSQL's defaults, where a server setting would end these
 // sessions or change the text that they read.
-func shieldFromSettings(config *pgx.ConnConfig, settings map[string]string) {
+func shieldFromSettings(config *pgx.ConnConfig, mayBeSet func(name string) bool) {
 	defaults := map[string]string{
 		"statement_timeout": "0", "lock_timeout": "0", "transaction_timeout": "0", "idle_session_timeout": "0", "idle_in_transaction_session_timeout": "0",
 		"default_transaction_isolation": "read committed", "standard_conforming_strings": "on",
 		"datestyle": "ISO, MDY", "bytea_output": "hex", "client_encoding": "UTF8",
 	}
-	// Only the given names are set, because older servers do not know all of them.
-	for name := range settings {
-		name = strings.ToLower(name)
-		if value, ok := defaults[name]; ok {
+	for name, value := range defaults {
+		if mayBeSet(name) {
 			config.RuntimeParams[name] = value
 		}
 	}
+}
+
+func hasSetting(settings map[string]string, name string) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(settings)), func(written string) bool { return strings.EqualFold(written, name) })
+}
+
+// knowsSetting is for the names in [shieldFromSettings].
+func (p *Server) knowsSetting(name string) bool {
+	return p.majorVersion >= map[string]int{"idle_session_timeout": 14, "transaction_timeout": 17}[name]
 }
 
 // allowCommonOutputPlugins extends output_plugin_libraries, unless the options set it. The setting came with minor

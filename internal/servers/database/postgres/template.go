@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,10 @@ type template struct {
 	stopCopying   context.CancelFunc
 	copyGoroutine sync.WaitGroup
 	sequences     []sequence
+	rights        rights
+	// settings are those of ALTER DATABASE. highestStoredID is the highest transaction id in a row.
+	settings        []string
+	highestStoredID int64
 	// ownedByOwner changes only while a job prepares its target, and so before any trial reads it.
 	ownedByOwner map[string]*template
 }
@@ -37,13 +42,12 @@ type copyResult struct {
 // SetTemplate creates the database that [Server.NewDatabase] copies, and replaces any earlier template. The
 // function apply creates the schema in the empty database, and must not keep the connection.
 func (p *Server) SetTemplate(ctx context.Context, apply database.CreateSchema) error {
-	return p.setTemplateFrom(ctx, emptyDatabase, apply)
+	p.facts.set(schemaFacts{})
+	return p.setTemplateFrom(ctx, nil, apply)
 }
 
-// emptyDatabase is what CREATE DATABASE copies by default.
-const emptyDatabase = "template1"
-
-func (p *Server) setTemplateFrom(ctx context.Context, source string, apply database.CreateSchema) error {
+// setTemplateFrom begins with a copy of the source, or with an empty database if that is nil.
+func (p *Server) setTemplateFrom(ctx context.Context, source *template, apply database.CreateSchema) error {
 	t, err := p.newTemplate(ctx, source, apply)
 	if err != nil {
 		return err
@@ -51,20 +55,46 @@ func (p *Server) setTemplateFrom(ctx context.Context, source string, apply datab
 	if old := p.template.Swap(t); old != nil {
 		old.close(true)
 	}
-	return nil
+	return p.openLogins(ctx)
 }
 
-func (p *Server) newTemplate(ctx context.Context, source string, apply database.CreateSchema) (*template, error) {
+func (p *Server) newTemplate(ctx context.Context, source *template, apply database.CreateSchema) (*template, error) {
 	db, err := p.reserveDatabaseName()
 	t := &template{Database: db}
 	if err == nil {
-		err = t.create(ctx, source, apply)
+		err = t.create(ctx, source, func(ctx context.Context, s database.Session) error {
+			if err := apply(ctx, s); err != nil {
+				return err
+			}
+			return t.study(ctx)
+		})
+	}
+	if err == nil {
+		err = p.passTransactionID(ctx, t.highestStoredID)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("make the template database %s: %w", t.name, err)
 	}
 	t.startCopying()
 	return t, nil
+}
+
+// study has a session of its own, because a schema file may have changed the role or the settings of the other.
+func (t *template) study(ctx context.Context) error {
+	config := t.server.connConfigForDatabase(t.name)
+	config.DefaultQueryExecMode = pgx.QueryExecModeExec // each query runs once
+	conn, err := connect(ctx, config)
+	if err != nil {
+		return err
+	}
+	defer closeConn(conn)
+	if t.rights, err = t.server.settleRights(ctx, conn); err != nil {
+		return fmt.Errorf("read the rights of the roles: %w", err)
+	}
+	if t.highestStoredID, err = highestStoredID(ctx, conn); err != nil {
+		return fmt.Errorf("look for stored transaction ids: %w", err)
+	}
+	return nil
 }
 
 // startCopying keeps two copies ready: one in the channel, and one that the goroutine is waiting to send.
@@ -74,9 +104,13 @@ func (t *template) startCopying() {
 	t.copyGoroutine.Go(func() { t.keepCopiesReady(copying) })
 }
 
-func (t *template) create(ctx context.Context, source string, apply database.CreateSchema) error {
+func (t *template) create(ctx context.Context, source *template, apply database.CreateSchema) error {
 	p := t.server
-	if err := p.createConn.exec(ctx, "CREATE DATABASE "+t.quotedName()+" TEMPLATE "+source+p.copyStrategy()); err != nil {
+	source = cmp.Or(source, &template{Database: &Database{name: "template1"}})
+	if err := p.createConn.exec(ctx, "CREATE DATABASE "+t.quotedName()+" TEMPLATE "+source.quotedName()+p.copyStrategy()); err != nil {
+		return err
+	}
+	if err := p.furnish(ctx, t.name, source.settings, nil); err != nil {
 		return err
 	}
 	conn, err := pgx.ConnectConfig(ctx, p.connConfigForDatabase(t.name))
@@ -99,8 +133,11 @@ func (t *template) create(ctx context.Context, source string, apply database.Cre
 
 // seal removes the template's replication slots and sessions. Slots are not copied, and their names must be free for
 // the copies because slot names are global. A database with open sessions cannot be copied.
-func (t *template) seal(ctx context.Context) error {
+func (t *template) seal(ctx context.Context) (err error) {
 	p := t.server
+	if t.settings, err = p.readDatabaseSettings(ctx, t.name); err != nil {
+		return err
+	}
 	if err := p.createConn.withConn(ctx, func(conn *pgx.Conn) error { return clearSessionsAndSlots(ctx, conn, p.config, t.name) }); err != nil {
 		return err
 	}
@@ -127,7 +164,15 @@ func (t *template) keepCopiesReady(ctx context.Context) {
 func (t *template) createCopy(ctx context.Context) (*Database, error) {
 	ctx, cancel := context.WithTimeout(ctx, createDatabaseTimeout)
 	defer cancel()
-	return t.server.createDatabase(ctx, "TEMPLATE "+t.quotedName()+t.server.copyStrategy())
+	db, err := t.server.createDatabase(ctx, "TEMPLATE "+t.quotedName()+t.server.copyStrategy())
+	if err != nil {
+		return nil, err
+	}
+	if err := t.server.furnish(ctx, db.name, t.settings, t.rights.limitedRoles); err != nil {
+		t.server.dropper.scheduleDrop(db)
+		return nil, err
+	}
+	return db, nil
 }
 
 // copyStrategy returns the end of a CREATE DATABASE statement. Where copying files is cheap, FILE_COPY is many times
@@ -196,6 +241,8 @@ func (t *template) close(drop bool) {
 
 func (p *Server) connConfigForDatabase(database string) *pgx.ConnConfig {
 	config := p.config.Copy()
-	config.Database = database
+	if config.Database = database; p.IsManaged() { // a schema file may have changed the settings of the database
+		shieldFromSettings(config, p.knowsSetting)
+	}
 	return config
 }
