@@ -278,6 +278,9 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session, path
 		c.linePrinter.printLabeledLine("isolate", "%v; the service gets its addresses by variables instead", obstacle)
 	}
 	c.service.Prepare(obstacle == nil && !c.skipsIsolation)
+	if err := c.service.TryDatabaseSettings(ctx, s); err != nil {
+		return nil, err
+	}
 	if err := c.confirmRisks(ctx, c.service.RisksWithoutIsolation()); err != nil {
 		return nil, err
 	}
@@ -285,6 +288,7 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session, path
 	if c.printStarts(found); err != nil {
 		return nil, err
 	}
+	c.printNotReproduced(s)
 	if refused := isolate.DescribeRefused("the service", found.Attempts, c.service.Database().Dialect, brokers.Of(c.service.Draft.Manifest.Broker.Kind).Kind); refused != "" {
 		c.linePrinter.printLabeledLine("refused", "%s", refused)
 	}

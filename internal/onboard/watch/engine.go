@@ -104,6 +104,7 @@ func (in *Init) setDatabase(ctx context.Context, kind databases.Kind, why string
 		clear(in.foundEnv)
 		in.renewProposals()
 	}
+	in.describeOwnersDatabase()
 	return err
 }
 

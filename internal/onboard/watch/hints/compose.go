@@ -5,6 +5,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
@@ -13,8 +14,8 @@ import (
 // service is a service of a compose file. Its image has neither a registry nor a tag, and its paths start at the folder.
 type service struct {
 	compose.Declared
-	file   string
-	origin Origin
+	file, tag string
+	origin    Origin
 }
 
 func (r *reader) readComposeFiles() {
@@ -58,13 +59,14 @@ func (r *reader) readComposeFile(file string) error {
 	}
 	plain, plainErr := compose.Read(r.absolute(file), compose.Refuse)
 	for _, name := range withExamples.ServiceNames() {
-		s := service{withExamples.Declared(name), file, Origin{File: file, Service: name, IsExample: true}}
+		s := service{Declared: withExamples.Declared(name), file: file, origin: Origin{File: file, Service: name, IsExample: true}}
 		if plainErr == nil {
 			env, err := plain.Environment(name)
 			if s.origin.IsExample = err != nil || lacksValues(env, s.Env); !s.origin.IsExample {
 				s.Env = env
 			}
 		}
+		_, s.tag, _ = strings.Cut(r.compiled(`^[^@]*/|@.*`).ReplaceAllString(s.Image, ""), ":")
 		s.Image = r.compiled(`^[^@]*/|[:@].*`).ReplaceAllString(s.Image, "")
 		s.Build.Context, s.Build.Dockerfile = r.inFolder(s.Build.Context), r.inFolder(s.Build.Dockerfile)
 		for target, source := range s.Mounts {

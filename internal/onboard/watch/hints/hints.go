@@ -45,6 +45,7 @@ type Folder struct {
 	Database Database
 	Dialect  databases.Dialect
 
+	databaseServers    []DatabaseServer
 	goMainByImportPath map[string][]goMain
 }
 
@@ -93,6 +94,7 @@ func ReadFor(ctx context.Context, dir string, dialect databases.Dialect) (Folder
 	r.forgetFilesOfOtherDialect()
 	r.findSettings()
 	r.findServerFiles()
+	r.findDatabaseServers()
 	r.findCommands()
 	r.findGoImportPaths()
 	r.findSchemaFiles()
