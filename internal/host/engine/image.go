@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -38,13 +39,7 @@ func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err err
 		return "", fmt.Errorf("build the image of %s: %w", d.Dir, err)
 	}
 	buildLog := &bytes.Buffer{}
-	request := buildRequest{stage: d.Stage, dockerfileText: addLabelsToDockerfile(string(text), e.resourceLabels()), ContainerRequest: &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
-		Context: d.Dir, Dockerfile: d.File, Repo: e.uniqueName("image"), Tag: "built", BuildLogWriter: buildLog, BuildArgs: map[string]*string{},
-		KeepImage: true, // testcontainers must not remove the image, because Engine.Close removes it
-	}}}
-	for name, value := range d.Args {
-		request.BuildArgs[name] = &value
-	}
+	request := buildRequest{stage: d.Stage, dockerfileText: addLabelsToDockerfile(string(text), e.resourceLabels()), ContainerRequest: d.request(e.uniqueName("image"), "built", buildLog)}
 	if image, err = e.provider.BuildImage(ctx, request); err != nil {
 		return "", fmt.Errorf("build the image of %s: %w: %s", d.Dir, err, buildOutputTail(buildLog.String()))
 	}
@@ -52,6 +47,17 @@ func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err err
 	defer e.pullMu.Unlock()
 	e.hasImageByName[image] = true // a built image must not be pulled
 	return image, nil
+}
+
+func (d Dockerfile) request(repository, tag string, output io.Writer) *testcontainers.ContainerRequest {
+	request := &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
+		Context: d.Dir, Dockerfile: d.File, Repo: repository, Tag: tag, BuildLogWriter: output, BuildArgs: map[string]*string{},
+		KeepImage: true, // the Engine decides whether the image stays
+	}}
+	for name, value := range d.Args {
+		request.BuildArgs[name] = &value
+	}
+	return request
 }
 
 // buildOutputTail returns the end of a build's output, for an error message.
