@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -112,6 +113,17 @@ func (c *Clock) Env(env []string) []string {
 		}
 	}
 	return slices.Concat(env, added)
+}
+
+// Share opens the clock's files to the processes of all users, and returns their folder. [Clock.EnvAt] is for those that see it elsewhere.
+func (c *Clock) Share() (dir string, err error) {
+	return filepath.Dir(c.path), os.Chmod(c.reportPath(), 0o622)
+}
+
+// EnvAt is [Clock.Env] for a process that sees the clock's folder at dir.
+func (c *Clock) EnvAt(dir string, env []string) []string {
+	moved := Clock{libraryPath: filepath.Join(dir, filepath.Base(c.libraryPath)), path: filepath.Join(dir, filepath.Base(c.path))}
+	return moved.Env(env)
 }
 
 // Now returns the time that the current trial's processes see. It is the real time for a nil clock.

@@ -1,6 +1,7 @@
 package isolate
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"slices"
@@ -83,6 +84,10 @@ type Service struct {
 	Ports []int
 	// ProxyAddr is [BrokerAddr] or a [DestinationAddr] if the service stands behind that proxy. Its ports then lead there.
 	ProxyAddr string
+	// Hosts lists the names at which each other port leads to the same port of the service. It needs Dial.
+	Hosts []string
+	// Dial takes the place of Addr, unless it is nil. The port 0 is the service's own.
+	Dial func(ctx context.Context, port int) (net.Conn, error)
 }
 
 // RefusedTLSAddrs returns the first addresses at which a program has begun a TLS handshake in vain.

@@ -17,5 +17,8 @@
 // No time limit takes part in that decision. A client that waits for its server to speak first is known by its port
 // or its host's name.
 //
+// With an [Image], the keeper also mounts an overlay of an unpacked image, and forks the programs into it. They stay processes
+// of this machine, with their real ids.
+//
 // This is no sandbox against a hostile program: the program shares the user's files and processes.
 package isolate

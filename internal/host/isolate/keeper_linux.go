@@ -31,7 +31,8 @@ type keeper struct {
 	channel *inside.Channel
 }
 
-func startKeeper(ctx context.Context, o Options) (*keeper, error) {
+// spawnKeeper returns a keeper that has prepared nothing yet.
+func spawnKeeper(ctx context.Context, o Options, mountsOverlays bool) (*keeper, error) {
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("make a socket for the keeper of a namespace: %w", err)
@@ -40,12 +41,25 @@ func startKeeper(ctx context.Context, o Options) (*keeper, error) {
 	if k.channel, err = inside.NewChannel(pair[0]); err != nil {
 		return nil, errors.Join(err, keepersEnd.Close())
 	}
-	k.process, err = startInNewNamespaces(ctx, o, keepersEnd)
+	k.process, err = startInNewNamespaces(ctx, o, keepersEnd, mountsOverlays)
 	_ = keepersEnd.Close() // so that a read fails when the keeper has exited
 	if err != nil {
 		return nil, errors.Join(err, k.channel.Close())
 	}
+	return k, nil
+}
+
+func startKeeper(ctx context.Context, o Options) (*keeper, error) {
+	k, err := spawnKeeper(ctx, o, o.Image != nil)
+	if err != nil {
+		return nil, err
+	}
 	defer context.AfterFunc(ctx, func() { _ = k.channel.Close() })()
+	if o.Image != nil {
+		if err := k.mountImage(o.Image); err != nil {
+			return nil, errors.Join(cmp.Or(ctx.Err(), err), k.close())
+		}
+	}
 	r, sockets, err := k.call(inside.Request{Prepare: &inside.PrepareRequest{OwnPort: o.Port}})
 	if err == nil && r.FailedStep != "" {
 		err = cannotIsolateError(r, inside.KernelSetting)
@@ -72,8 +86,9 @@ func unixListener(fd int) (*net.UnixListener, error) {
 }
 
 // startInNewNamespaces starts the keeper. Users and groups keep their numbers, so a program does not take itself for
-// root. Only root may map other users than itself, and it needs them to read their files.
-func startInNewNamespaces(ctx context.Context, o Options, socket *os.File) (*proc.Process, error) {
+// root. Only root may map other users than itself, and it needs them to read their files. Any other user gets the ids
+// of the image's user.
+func startInNewNamespaces(ctx context.Context, o Options, socket *os.File, mountsOverlays bool) (*proc.Process, error) {
 	argv, env := o.SelfCommand(KeeperRole)
 	env = append(env, inside.EnvVar+"=1")
 	start := func(users, groups []syscall.SysProcIDMap) (*proc.Process, error) {
@@ -81,6 +96,10 @@ func startInNewNamespaces(ctx context.Context, o Options, socket *os.File) (*pro
 			cmd.ExtraFiles = []*os.File{socket}
 			a := cmd.SysProcAttr
 			a.Cloneflags, a.AmbientCaps = unix.CLONE_NEWUSER|unix.CLONE_NEWNET|unix.CLONE_NEWNS, []uintptr{unix.CAP_NET_ADMIN, unix.CAP_SYS_ADMIN}
+			if mountsOverlays { // the kernel changes an overlay's files with the rights of whoever has mounted it
+				a.Cloneflags |= unix.CLONE_NEWUTS
+				a.AmbientCaps = append(a.AmbientCaps, unix.CAP_SYS_CHROOT, unix.CAP_DAC_OVERRIDE, unix.CAP_FOWNER, unix.CAP_CHOWN)
+			}
 			a.UidMappings, a.GidMappings, a.GidMappingsEnableSetgroups = users, groups, len(groups) > 1 || len(groups) == 1 && groups[0].Size > 1
 			return cmd.Start()
 		}})
@@ -90,10 +109,12 @@ func startInNewNamespaces(ctx context.Context, o Options, socket *os.File) (*pro
 			return p, nil
 		}
 	}
-	only := func(id int) []syscall.SysProcIDMap {
-		return []syscall.SysProcIDMap{{ContainerID: id, HostID: id, Size: 1}}
+	user := syscall.SysProcIDMap{ContainerID: os.Geteuid(), HostID: os.Geteuid(), Size: 1}
+	group := syscall.SysProcIDMap{ContainerID: os.Getegid(), HostID: os.Getegid(), Size: 1}
+	if o.Image != nil {
+		user.ContainerID, group.ContainerID = o.Image.UID, o.Image.GID
 	}
-	p, err := start(only(os.Geteuid()), only(os.Getegid()))
+	p, err := start([]syscall.SysProcIDMap{user}, []syscall.SysProcIDMap{group})
 	if errno, ok := errors.AsType[syscall.Errno](err); ok && errno != unix.ENOENT {
 		return nil, cannotIsolateError(inside.FailedReply(inside.StepUnshare, errno), inside.KernelSetting)
 	}
@@ -156,7 +177,11 @@ func (k *keeper) launch(cmd *exec.Cmd) error {
 		file, _ := stream.(*os.File)
 		streams = append(streams, int(cmp.Or(file, null).Fd())) // Fd makes a pipe blocking, as a program expects it
 	}
-	r, _, err := k.call(inside.Request{Launch: &inside.LaunchRequest{Path: cmd.Path, Dir: cmd.Dir, Args: cmd.Args, Env: cmd.Environ()}}, streams...)
+	q := inside.LaunchRequest{Path: cmd.Path, Dir: cmd.Dir, Args: cmd.Args, Env: cmd.Environ()}
+	if a := cmd.SysProcAttr; a != nil && a.Chroot != "" {
+		q.Root, q.User = a.Chroot, a.Credential
+	}
+	r, _, err := k.call(inside.Request{Launch: &q}, streams...)
 	if err != nil {
 		return err
 	}

@@ -28,3 +28,12 @@ func (*keeper) replaceWithTransparentSocket(_, _ string, _ syscall.RawConn) erro
 }
 func (*keeper) listeningPorts() []int { return nil }
 func (*keeper) close() error          { return nil }
+
+func rootIn(layer string) string                                  { return layer }
+func startVolumeKeeper(context.Context, Options) (*keeper, error) { return nil, noNamespacesError() }
+func (*keeper) bind(_, _ string) error                            { return noNamespacesError() }
+func (*keeper) writeFiles(map[string]string) error                { return noNamespacesError() }
+func (*keeper) findProgram(_, _, _ string) (string, error)        { return "", noNamespacesError() }
+func (*keeper) mountVolume(layer, string) error                   { return noNamespacesError() }
+func (*keeper) lendVolume(string, *keeper, string) error          { return noNamespacesError() }
+func (*keeper) unmount(string) error                              { return noNamespacesError() }

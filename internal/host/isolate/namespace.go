@@ -29,12 +29,15 @@ type Options struct {
 	// Port is the program's own port, or 0. A connection to it is refused while the program does not listen.
 	Port   int
 	Routes Routes
+	// Image is nil unless the program comes from an image. See [Namespace.Root].
+	Image *Image
 }
 
 // Namespace is the network of one instance. It is safe for concurrent use.
 type Namespace struct {
 	keeper    *keeper
 	port      int
+	image     *Image
 	router    router
 	stop      context.CancelFunc
 	listeners []io.Closer
@@ -47,7 +50,7 @@ func Open(ctx context.Context, o Options) (*Namespace, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Namespace{keeper: k, port: o.Port, router: router{routes: o.Routes}}
+	n := &Namespace{keeper: k, port: o.Port, image: o.Image, router: router{routes: o.Routes}}
 	n.router.ctx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
 	if err := n.listen(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("listen in a namespace: %w", err), n.Close())

@@ -11,15 +11,18 @@ import (
 
 // tryService takes the connection if it is meant for a side service, and reports whether it was.
 func (r *router) tryService(a Attempt, client stream, task *backlog.Task) bool {
-	i := slices.IndexFunc(r.routes.Services, func(s Service) bool { return slices.Contains(s.Ports, a.Port) || portOf(s.Addr) == a.Port })
+	i := slices.IndexFunc(r.routes.Services, func(s Service) bool { return slices.Contains(s.Hosts, a.Host) })
+	if i < 0 {
+		i = slices.IndexFunc(r.routes.Services, func(s Service) bool { return s.replaces(a.Port) })
+	}
 	if i < 0 {
 		return false
 	}
-	switch service := r.routes.Services[i]; service.ProxyAddr {
-	case "":
+	switch service := r.routes.Services[i]; {
+	case service.ProxyAddr == "", !service.replaces(a.Port):
 		task.End()
 		r.forwardToService(a, client, service)
-	case BrokerAddr:
+	case service.ProxyAddr == BrokerAddr:
 		a.Protocol, a.LedTo = r.routes.Broker, LedToBroker
 		r.record(a)
 		r.routes.HandOver(a, client, nil)
@@ -29,6 +32,20 @@ func (r *router) tryService(a Attempt, client stream, task *backlog.Task) bool {
 	return true
 }
 
+func (s Service) replaces(port int) bool {
+	return slices.Contains(s.Ports, port) || portOf(s.Addr) == port
+}
+
+func (s Service) dial(ctx context.Context, dialedPort int) (net.Conn, error) {
+	switch {
+	case s.Dial == nil:
+		return new(net.Dialer).DialContext(ctx, "tcp", s.Addr)
+	case s.replaces(dialedPort):
+		return s.Dial(ctx, 0)
+	}
+	return s.Dial(ctx, dialedPort)
+}
+
 // forwardToService records the protocol only for an HTTP request that writes. A service that gets only lookups, or a stream that
 // begins with a GET, is owed nothing.
 func (r *router) forwardToService(a Attempt, client stream, service Service) {
@@ -36,7 +53,7 @@ func (r *router) forwardToService(a Attempt, client stream, service Service) {
 	r.record(a)
 	a.Protocol = ProtocolHTTP
 	r.forward(&writeSpotter{stream: client, onWrite: func() { r.record(a) }}, nil, func(ctx context.Context) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "tcp", service.Addr)
+		return service.dial(ctx, a.Port)
 	})
 }
 

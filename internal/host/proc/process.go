@@ -62,6 +62,7 @@ type Process struct {
 	forkCountAtStart int    // the result of forkCount just before the process started
 	guard            *Guard
 	killsTree        bool
+	stopSignal       syscall.Signal
 	cmd              *exec.Cmd
 	log              *boundedLog
 	logPipe          *logPipe
@@ -93,6 +94,7 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 	}
 	p := &Process{
 		name: s.Name, processToken: rand.Text(), guard: s.Guard, killsTree: s.KillsTree, onLine: s.OnLine, done: make(chan struct{}),
+		stopSignal: cmp.Or(s.StopSignal, syscall.SIGTERM),
 	}
 	env := s.environment(p.processToken)
 	program, err := s.findProgram(env)
@@ -106,6 +108,9 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if s.User != nil {
 		p.cmd.SysProcAttr.Credential = &syscall.Credential{Uid: s.User.UID, Gid: s.User.GID}
+	}
+	if s.Root != nil {
+		s.Root.applyTo(p.cmd.SysProcAttr)
 	}
 	pipes, err := p.connectPipes(s)
 	if err != nil {
@@ -276,6 +281,9 @@ func (p *Process) Signal(signal syscall.Signal) error {
 	}
 	return nil
 }
+
+// RequestStop is [Process.Signal] with [Spec.StopSignal].
+func (p *Process) RequestStop() error { return p.Signal(p.stopSignal) }
 
 // Stdin returns a writer for the process's standard input, or nil if [Spec.PipeStdin] is false. Closing the writer
 // sends end-of-file to the process. The writer is closed automatically when the process ends.

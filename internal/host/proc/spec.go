@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // DefaultMaxLogBytes is the size limit of a log when [Spec.MaxLogBytes] is zero.
@@ -27,6 +28,23 @@ const (
 // Credential is the user that a process runs as. Only root can choose a different user.
 type Credential struct {
 	UID, GID uint32
+}
+
+// Root is another root folder than this machine's, such as that of an image.
+type Root struct {
+	// Path is the folder as [Spec.Launch] sees it.
+	Path string
+	// User is nil if the process keeps its user.
+	User   *Credential
+	Groups []uint32
+	// FindProgram returns a path below the root, for a working directory and a value of PATH.
+	FindProgram func(program, dir, searchPath string) (string, error)
+}
+
+func (r *Root) applyTo(a *syscall.SysProcAttr) {
+	if a.Chroot = r.Path; r.User != nil {
+		a.Credential = &syscall.Credential{Uid: r.User.UID, Gid: r.User.GID, Groups: r.Groups}
+	}
 }
 
 // Spec describes a process to start.
@@ -72,6 +90,10 @@ type Spec struct {
 	// Launch, if set, is called in place of the command's Start method. It must set the command's Process to a child
 	// of the harness that leads its own process group. The command's standard streams are files or nil.
 	Launch func(*exec.Cmd) error
+	// Root is nil for a program of this machine. Otherwise the program and Dir are below it.
+	Root *Root
+	// StopSignal is what [Process.RequestStop] sends. Zero means SIGTERM.
+	StopSignal syscall.Signal
 }
 
 // Program returns the path of the program that the spec would start.
@@ -82,7 +104,19 @@ func (s Spec) findProgram(env []string) (string, error) {
 	if len(s.Argv) == 0 || s.Argv[0] == "" {
 		return "", errors.New("no command given")
 	}
-	program := s.Argv[0]
+	program, search := s.Argv[0], os.Getenv("PATH")
+	for _, entry := range env {
+		if value, ok := strings.CutPrefix(entry, "PATH="); ok {
+			search = value
+		}
+	}
+	if s.Root != nil {
+		return s.Root.FindProgram(program, s.Dir, search)
+	}
+	return s.findOnMachine(program, search)
+}
+
+func (s Spec) findOnMachine(program, search string) (string, error) {
 	if s.Dir != "" {
 		if info, err := os.Stat(s.Dir); err != nil {
 			return "", fmt.Errorf("its working directory: %w", err)
@@ -99,12 +133,6 @@ func (s Spec) findProgram(env []string) (string, error) {
 			return "", fmt.Errorf("the path of %s: %w", program, err)
 		}
 		return absolute, nil
-	}
-	search := os.Getenv("PATH")
-	for _, entry := range env {
-		if value, ok := strings.CutPrefix(entry, "PATH="); ok {
-			search = value
-		}
 	}
 	for _, dir := range filepath.SplitList(search) {
 		// An empty or relative PATH entry would run whatever is in the working directory.

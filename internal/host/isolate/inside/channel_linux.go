@@ -18,9 +18,31 @@ type Request struct {
 	Prepare *PrepareRequest
 	Socket  *SocketRequest
 	Launch  *LaunchRequest
+
+	Image  *ImageRequest
+	Attach *AttachRequest
+	Find   *FindRequest
+	// Files has the contents to write into the image, by their paths.
+	Files map[string]string
+
+	// These are for the keeper of the volumes. Lend is the path of a mount, of which the reply has a detached copy.
+	Volume        *VolumeRequest
+	Lend, Unmount string
 }
 
-// PrepareRequest is the first request.
+// ImageRequest mounts an overlay of Folder in Layer. It comes before the PrepareRequest, and so do its AttachRequests.
+type ImageRequest struct{ Folder, Layer, Hostname string }
+
+// AttachRequest mounts something in the image. It comes with a detached mount, unless Source names a path of this machine.
+type AttachRequest struct{ Source, Target string }
+
+// FindRequest asks for the path of a program in the image.
+type FindRequest struct{ Program, Dir, SearchPath string }
+
+// VolumeRequest mounts an overlay of Path below Root in Layer. It begins with the changes in EarlierLayer, unless that is empty.
+type VolumeRequest struct{ Layer, EarlierLayer, Root, Path string }
+
+// PrepareRequest comes before the first socket and the first program.
 type PrepareRequest struct{ OwnPort int }
 
 // SocketRequest asks for a socket of the namespace.
@@ -30,6 +52,9 @@ type SocketRequest struct{ Family, Type int }
 type LaunchRequest struct {
 	Path, Dir string
 	Args, Env []string
+	// Root is empty, and User is nil, for a program of this machine.
+	Root string
+	User *syscall.Credential
 }
 
 // Reply is the keeper's answer. The reply to a SocketRequest comes with the socket, and that to a
@@ -37,6 +62,7 @@ type LaunchRequest struct {
 type Reply struct {
 	PID     int
 	HasIPv6 bool
+	Path    string
 	// FailedStep is empty if the request succeeded.
 	FailedStep Step
 	Failure    string
@@ -50,6 +76,7 @@ type Step string
 const (
 	StepUnshare  Step = "create a user namespace"
 	StepMount    Step = "mount files in a namespace"
+	StepImage    Step = "give an image its files"
 	StepNetwork  Step = "configure the network of a namespace"
 	StepRedirect Step = "redirect connections with nftables"
 	StepSocket   Step = "create a socket in the namespace"

@@ -32,6 +32,7 @@ func serve() error {
 	if err != nil {
 		return fmt.Errorf("only the harness can start the keeper of a namespace: %w", err)
 	}
+	k := keeper{image: noImage}
 	for {
 		var q Request
 		streams, err := c.Receive(&q)
@@ -40,18 +41,7 @@ func serve() error {
 		} else if err != nil {
 			return err
 		}
-		var r Reply
-		var sockets []int
-		switch {
-		case q.Prepare != nil:
-			if r = prepare(*q.Prepare); r.FailedStep == "" {
-				sockets = listenAtMySQLSocket()
-			}
-		case q.Socket != nil:
-			r, sockets = createSocket(*q.Socket)
-		case q.Launch != nil:
-			r = forkForHarness(*q.Launch, streams)
-		}
+		r, sockets := k.answer(q, streams)
 		CloseAll(streams)
 		err = c.Send(r, sockets...)
 		CloseAll(sockets)
@@ -61,7 +51,47 @@ func serve() error {
 	}
 }
 
-func prepare(q PrepareRequest) Reply {
+// keeper is what one request leaves for the next.
+type keeper struct{ image root }
+
+const noImage root = -1
+
+func (k *keeper) answer(q Request, received []int) (r Reply, sent []int) {
+	var err error
+	switch {
+	case q.Prepare != nil:
+		if r = prepare(*q.Prepare, k.image != noImage); r.FailedStep == "" {
+			sent = listenAtMySQLSocket()
+		}
+	case q.Socket != nil:
+		r, sent = createSocket(*q.Socket)
+	case q.Launch != nil:
+		r = forkForHarness(*q.Launch, received)
+	case q.Image != nil:
+		k.image, err = mountImage(*q.Image)
+	case q.Attach != nil && len(received) == 1:
+		err = k.image.attach(received[0], q.Attach.Target)
+	case q.Attach != nil:
+		err = k.image.bind(q.Attach.Source, q.Attach.Target)
+	case q.Find != nil:
+		r.Path, err = k.image.findProgram(*q.Find)
+	case q.Files != nil:
+		err = k.image.writeFiles(q.Files)
+	case q.Volume != nil:
+		err = mountVolume(*q.Volume)
+	case q.Lend != "":
+		sent = make([]int, 1)
+		sent[0], err = detachedCopyOf(q.Lend)
+	case q.Unmount != "":
+		err = unmount(q.Unmount)
+	}
+	if err != nil {
+		return FailedReply(StepImage, err), nil
+	}
+	return r, sent
+}
+
+func prepare(q PrepareRequest, hasImage bool) Reply {
 	if err := mountPrivateFiles(); err != nil {
 		return FailedReply(StepMount, err)
 	}
@@ -84,8 +114,7 @@ func prepare(q PrepareRequest) Reply {
 	_ = os.WriteFile("/proc/sys/net/ipv4/ip_unprivileged_port_start", []byte("0"), 0)
 	_ = os.WriteFile("/proc/sys/net/ipv4/ip_local_port_range", []byte("61000 65535"), 0)
 	if os.Geteuid() != 0 { // root's programs have its capabilities outside too
-		var none [2]unix.CapUserData
-		if err := unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &none[0]); err != nil {
+		if err := dropCapabilities(hasImage); err != nil {
 			return FailedReply(StepUnshare, err)
 		}
 	}
@@ -109,10 +138,12 @@ func createSocket(q SocketRequest) (Reply, []int) {
 // forkForHarness starts a program as a child of the harness, which can then wait for it as for any other.
 func forkForHarness(q LaunchRequest, streams []int) Reply {
 	// After a failed exec nobody would know which child to reap, so the usual failures are found first.
-	if err := unix.Access(q.Path, unix.X_OK); err != nil {
+	if q.Root != "" { // a FindRequest has done that
+		openPipesToAllUsers(streams)
+	} else if err := unix.Access(q.Path, unix.X_OK); err != nil {
 		return FailedReply(StepLaunch, err)
 	}
-	attributes := syscall.ProcAttr{Dir: q.Dir, Env: q.Env, Sys: &syscall.SysProcAttr{Setpgid: true, Cloneflags: unix.CLONE_PARENT}}
+	attributes := syscall.ProcAttr{Dir: q.Dir, Env: q.Env, Sys: &syscall.SysProcAttr{Setpgid: true, Cloneflags: unix.CLONE_PARENT, Chroot: q.Root, Credential: q.User}}
 	for _, fd := range streams {
 		attributes.Files = append(attributes.Files, uintptr(fd))
 	}

@@ -22,7 +22,7 @@ func mountPrivateFiles() error {
 		return err
 	}
 	for name, content := range map[string]string{
-		"/etc/hosts":         "127.0.0.1 localhost " + hostname + "\n::1 ip6-localhost\n",
+		"/etc/hosts":         hostsFile(hostname),
 		"/etc/resolv.conf":   "nameserver 127.0.0.1\nsearch .\n",
 		"/etc/nsswitch.conf": withPlainHostLookup(string(switches)),
 	} {
@@ -52,6 +52,10 @@ func mountPrivateFiles() error {
 		}
 	}
 	return nil
+}
+
+func hostsFile(hostname string) string {
+	return "127.0.0.1 localhost " + hostname + "\n::1 ip6-localhost\n"
 }
 
 // withPlainHostLookup edits the content of nsswitch.conf.

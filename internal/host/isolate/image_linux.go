@@ -1,0 +1,68 @@
+package isolate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/internal/host/isolate/inside"
+)
+
+func rootIn(layer string) string { return inside.MergedIn(layer) }
+
+// ask is [keeper.call] for a request whose failure needs no explanation.
+func (k *keeper) ask(q inside.Request, fds ...int) (inside.Reply, []int, error) {
+	r, received, err := k.call(q, fds...)
+	if err == nil && r.FailedStep != "" {
+		err = fmt.Errorf("cannot %s: %s", r.FailedStep, r.Failure)
+	}
+	return r, received, err
+}
+
+func (k *keeper) do(q inside.Request, fds ...int) error {
+	_, _, err := k.ask(q, fds...)
+	return err
+}
+
+func (k *keeper) mountImage(image *Image) error {
+	if err := k.do(inside.Request{Image: &inside.ImageRequest{Folder: image.Folder, Layer: image.Layer, Hostname: image.Hostname}}); err != nil {
+		return fmt.Errorf("%w; an image needs Linux 5.11 or newer with overlayfs, and without isolate the container engine runs it", err)
+	}
+	return image.mountAll(k)
+}
+
+func (k *keeper) bind(source, target string) error {
+	return k.do(inside.Request{Attach: &inside.AttachRequest{Source: source, Target: target}})
+}
+
+func (k *keeper) writeFiles(contentByPath map[string]string) error {
+	return k.do(inside.Request{Files: contentByPath})
+}
+
+func (k *keeper) findProgram(program, dir, searchPath string) (string, error) {
+	r, _, err := k.call(inside.Request{Find: &inside.FindRequest{Program: program, Dir: dir, SearchPath: searchPath}})
+	if err == nil && r.FailedStep != "" {
+		err = errors.New(r.Failure)
+	}
+	return r.Path, err
+}
+
+func startVolumeKeeper(ctx context.Context, o Options) (*keeper, error) {
+	return spawnKeeper(ctx, o, true)
+}
+
+func (k *keeper) mountVolume(l layer, earlierLayer string) error {
+	return k.do(inside.Request{Volume: &inside.VolumeRequest{Layer: l.dir, EarlierLayer: earlierLayer, Root: l.Root, Path: l.Path}})
+}
+
+// lendVolume mounts a volume of this keeper in the image of another.
+func (k *keeper) lendVolume(layer string, to *keeper, target string) error {
+	_, mounts, err := k.ask(inside.Request{Lend: inside.MergedIn(layer)})
+	if err != nil {
+		return err
+	}
+	defer inside.CloseAll(mounts)
+	return to.do(inside.Request{Attach: &inside.AttachRequest{Target: target}}, mounts...)
+}
+
+func (k *keeper) unmount(path string) error { return k.do(inside.Request{Unmount: path}) }
