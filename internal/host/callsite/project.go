@@ -34,7 +34,10 @@ type Line struct {
 }
 
 // Project knows which source files are the user's own.
-type Project struct{ pathsByName map[string][]string }
+type Project struct {
+	pathsByName map[string][]string
+	image       *Image // nil unless the stacks come from an image
+}
 
 // NewProject lists the files below the folders, without dependencies and the output of builds.
 func NewProject(folders ...string) *Project {
@@ -75,14 +78,17 @@ func withoutLinks(path string) string {
 // project's frames that is in doubt.
 func (p *Project) Lines(stack []Frame) (lines []Line) {
 	for _, f := range stack {
-		paths := p.pathsOf(f.File)
+		paths, read := p.pathsOf(f.File), func(path string) string { return readUnchanged(path, f.Compiled) }
+		if p.image != nil {
+			paths, read = p.sourcesInImage(f.File, stack)
+		}
 		if len(paths) == 0 {
 			continue
 		}
 		if len(paths) > 1 || len(lines) == maxLines {
 			break
 		}
-		source := readUnchanged(paths[0], f.Compiled)
+		source := read(paths[0])
 		if generatedHeader.MatchString(source) {
 			continue
 		}

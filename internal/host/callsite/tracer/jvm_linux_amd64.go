@@ -60,7 +60,7 @@ func (j *jvm) stack(t *thread) []callsite.Frame {
 
 // openSocket makes the JVM listen. The socket's name is removed at once, because a killed JVM would leave it behind.
 func (j *jvm) openSocket() {
-	request, socket := fmt.Sprintf("/tmp/.attach_pid%d", j.pid), fmt.Sprintf("/tmp/.java_pid%d", j.pid)
+	request, socket := fmt.Sprintf("/proc/%d/root/tmp/.attach_pid%[1]d", j.pid), fmt.Sprintf("/proc/%d/root/tmp/.java_pid%[1]d", j.pid)
 	if _, err := os.Lstat(socket); err != nil {
 		if unix.Mknod(request, unix.S_IFREG|0o600, 0) == nil {
 			defer os.Remove(request)

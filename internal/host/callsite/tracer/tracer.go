@@ -6,6 +6,8 @@ package tracer
 
 import (
 	"encoding/json"
+	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -27,6 +29,15 @@ type command struct {
 	Program        string
 	Argv           []string
 	Unset, Restore []string
+	// Image is nil for a program of this machine.
+	Image *image
+}
+
+// image is where a command runs. The tracer itself stays outside, because it may need this machine's C library.
+type image struct {
+	Root, Dir string
+	User      *proc.Credential
+	Groups    []uint32
 }
 
 // Wrap changes a spec so that its command runs below the tracer, which the given arguments and variables start.
@@ -36,6 +47,10 @@ func Wrap(s *proc.Spec, argv, env []string) {
 		return
 	}
 	c := command{Program: program, Argv: s.Argv, Unset: []string{commandEnvVar, tracedEnvVar}}
+	if root := s.Root; root != nil {
+		c.Image, s.Root, s.Dir = &image{root.Path, s.Dir, root.User, root.Groups}, nil, ""
+		env = append(slices.Clip(env), "LD_PRELOAD=", "LD_LIBRARY_PATH=")
+	}
 	for _, entry := range env {
 		c.Unset = append(c.Unset, nameOf(entry))
 	}
@@ -67,5 +82,26 @@ func Main() error {
 		name, value, _ := strings.Cut(entry, "=")
 		os.Setenv(name, value)
 	}
+	if c.Image != nil {
+		if err := c.Image.enter(); err != nil {
+			return fmt.Errorf("enter the image: %w", err)
+		}
+	}
 	return syscall.Exec(c.Program, c.Argv, os.Environ())
+}
+
+func (i *image) enter() error {
+	if err := syscall.Chroot(i.Root); err != nil {
+		return err
+	}
+	if i.User != nil {
+		var groups []int
+		for _, group := range i.Groups {
+			groups = append(groups, int(group))
+		}
+		if err := errors.Join(syscall.Setgroups(groups), syscall.Setgid(int(i.User.GID)), syscall.Setuid(int(i.User.UID))); err != nil {
+			return err
+		}
+	}
+	return syscall.Chdir(i.Dir)
 }
