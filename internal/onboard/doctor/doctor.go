@@ -246,6 +246,8 @@ func describeSchema(t targets.Target) string {
 	switch {
 	case len(t.Schema.Run) > 0:
 		parts = append(parts, strings.Join(t.Schema.Run, " ")+" succeeded")
+	case manifest.HasMigration(t.Schema):
+		parts = append(parts, "the migration's image succeeded")
 	case t.Schema.ByApp:
 		parts = append(parts, "the app created the schema")
 	}

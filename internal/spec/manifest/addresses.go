@@ -103,7 +103,7 @@ func (m Manifest) HasSharedURL() bool {
 	if m.Relay.InApp {
 		publisher = m.App.Process
 	}
-	return brokers.Of(m.Broker.Kind).HasSharedURL && !publisher.InContainer()
+	return brokers.Of(m.Broker.Kind).HasSharedURL && !RunsInEngine(m, publisher)
 }
 
 // CallsConsumer reports whether the destination passes its requests to the target's consumer.

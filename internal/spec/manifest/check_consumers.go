@@ -44,7 +44,7 @@ func checkConsumer(t Target, c ConsumerProgram, f *problemList) {
 	} else {
 		checkProcess(t, c.Key, c.Process, f)
 	}
-	checkConsumerDatabase(c, f)
+	checkConsumerDatabase(t, c, f)
 	if c.Ready.Subscribed && t.CallsConsumer() {
 		f.add(c.Key+".ready", `this consumer is called by HTTP, and subscribes to nothing; write "GET /path", or leave the key out`)
 	}
@@ -80,17 +80,17 @@ func checkConsumerNames(c ConsumerProgram, keyByName map[string]string, f *probl
 	}
 }
 
-func checkConsumerDatabase(c ConsumerProgram, f *problemList) {
+func checkConsumerDatabase(t Target, c ConsumerProgram, f *problemList) {
 	if c.Database == nil || f.hasProblem(c.Key+".database") {
 		return
 	}
 	switch key, s := c.SchemaKey(), c.Database.Schema; {
 	case s.ByApp:
 		f.add(key, "the app cannot reach this database; write %q if the consumer creates its tables when it starts", schemaByConsumerShorthand)
-	case len(s.Files)+len(s.Run) == 0 && !s.ByConsumer:
+	case len(s.Files) == 0 && !HasMigration(s) && !s.ByConsumer:
 		f.add(key, "the key is missing; write a list of SQL files: [stock.sql], a migration command: {run: [./migrate]}, or %q", schemaByConsumerShorthand)
 	default:
-		checkSchemaFilesAndCommand(key, s, f)
+		checkSchemaFilesAndCommand(t, key, s, f)
 	}
 }
 

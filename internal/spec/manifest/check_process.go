@@ -36,7 +36,7 @@ func checkProcess(t Target, role string, p Process, f *problemList) {
 
 func checkBeside(t Target, role string, p Process, known templateScope, f *problemList) {
 	isScheduled := role == RoleRelay && t.Relay.Every > 0
-	if len(p.Beside) > 0 && (p.InContainer() || isScheduled) {
+	if len(p.Beside) > 0 && (RunsInEngine(t.Manifest, p) || isScheduled) {
 		f.add(role+".beside", "only a role that keeps running outside a container can have this key; move it to such a role")
 	}
 	for i, c := range p.Beside {
@@ -202,16 +202,18 @@ func checkSchema(t Target, f *problemList) {
 		checkAppCanCreateSchema(t, f)
 		s = Schema{Files: s.Files}
 	}
-	checkSchemaFilesAndCommand("schema", s, f)
+	checkSchemaFilesAndCommand(t, "schema", s, f)
 }
 
-func checkSchemaFilesAndCommand(at string, s Schema, f *problemList) {
+func checkSchemaFilesAndCommand(t Target, at string, s Schema, f *problemList) {
 	for i, name := range s.Files {
 		requireNonBlank(f, f.keyOfListElementInStruct(at, "files", i), name, "a SQL file's path")
 	}
 	known := migrationTemplateScope()
-	if len(s.Run) > 0 {
+	if checkMigrationImage(t, at, s, f); len(s.Run) > 0 {
 		checkCommandWords(at, s.Run, &known, f)
+	}
+	if HasMigration(s) {
 		checkEnv(at, s.Env, &known, f)
 		return
 	}
@@ -224,7 +226,7 @@ func checkSchemaFilesAndCommand(at string, s Schema, f *problemList) {
 // ready.
 func checkAppCanCreateSchema(t Target, f *problemList) {
 	a := t.App
-	if len(t.Schema.Run) > 0 || t.Schema.Dir != "" || len(t.Schema.Env) > 0 {
+	if HasMigration(t.Schema) || t.Schema.Dir != "" || len(t.Schema.Env) > 0 {
 		f.add("schema", "the app creates the schema, but a migration command is set too; keep one of them")
 	}
 	switch {

@@ -32,6 +32,14 @@ type Schema struct {
 	ByApp bool `yaml:"by-app,omitempty"`
 	// ByConsumer is like ByApp for the [Database] of a consumer. The other roles run beside that consumer.
 	ByConsumer bool `yaml:"by-consumer,omitempty"`
+	// These fields are those of a [Container]. With one, the migration runs from that image, and Run is optional.
+	Image      string `json:",omitempty" yaml:"image,omitempty"`
+	Dockerfile string `json:",omitempty" yaml:"dockerfile,omitempty"`
+	Context    string `json:",omitempty" yaml:"context,omitempty"`
+	Compose    string `json:",omitempty" yaml:"compose,omitempty"`
+	Service    string `json:",omitempty" yaml:"service,omitempty"`
+
+	fromCompose *Container // set when the compose file has been read
 }
 
 // Command returns the migration command. If there is none, the result's Run is empty.

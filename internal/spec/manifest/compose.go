@@ -16,7 +16,12 @@ import (
 // fillRolesFromComposeFiles fills each role that names a compose service with the settings of that service.
 func fillRolesFromComposeFiles(t *Target, f *problemList) {
 	fillRoleFromComposeFile(t, RoleApp, &t.App.Process, f)
-	ChangeConsumers(&t.Manifest, func(key string, c *Consumer) { fillRoleFromComposeFile(t, key, &c.Process, f) })
+	fillMigrationFromComposeFile(t, "schema", &t.Schema, f)
+	ChangeConsumers(&t.Manifest, func(key string, c *Consumer) {
+		if fillRoleFromComposeFile(t, key, &c.Process, f); c.Database != nil {
+			fillMigrationFromComposeFile(t, ConsumerProgram{Key: key}.SchemaKey(), &c.Database.Schema, f)
+		}
+	})
 	fillRoleFromComposeFile(t, RoleRelay, &t.Relay.Process, f)
 	fillServicesFromComposeFiles(t, f)
 }
@@ -53,7 +58,7 @@ func fillProcessFromComposeFile(t *Target, role string, p *Process, needsPort bo
 		f.add(role+".service", "%s has no service %q; %s", p.Compose, p.Service, yamlfile.SuggestName(p.Service, file.ServiceNames()))
 		return false
 	}
-	s, err := file.Service(p.Service, databases.Of(t.Database.Kind).Dialect, t.Broker.Kind)
+	s, err := t.composeService(file, p.Service)
 	if err != nil {
 		f.add(key, "%s", compose.Describe(err, t.Dir))
 	}
@@ -71,13 +76,24 @@ func fillProcessFromComposeFile(t *Target, role string, p *Process, needsPort bo
 	return !f.hasProblem(role)
 }
 
+func (m Manifest) composeService(file *compose.File, name string) (compose.Service, error) {
+	if !m.Isolate {
+		return file.Service(name, databases.Of(m.Database.Kind).Dialect, m.Broker.Kind)
+	}
+	s, err := file.IsolatedService(name, m.Broker.Kind)
+	for variable, value := range s.Env {
+		s.Env[variable] = settingsUser{isIsolated: !m.hasRedisImage()}.forTrial(variable, value)
+	}
+	return s, err
+}
+
 // fillFromComposeService copies the settings of a compose service into the process. Settings in the manifest take
 // precedence over those in the compose file.
 func (p *Process) fillFromComposeService(s compose.Service) {
 	p.Compose, p.Service = "", ""
 	p.Image, p.Context, p.Dockerfile, p.Arguments, p.Stage = s.Image, s.Build.Context, s.Build.Dockerfile, s.Build.Args, s.Build.Target
 	p.Entrypoint, p.User, p.Aliases, p.Mounts = s.Entrypoint, s.User, s.ServerByHostName, s.Mounts
-	p.Dir, p.StopSignal = cmp.Or(p.Dir, s.WorkingDir), s.StopSignal
+	p.Dir, p.StopSignal, p.deployment = cmp.Or(p.Dir, s.WorkingDir), s.StopSignal, s.Deployment
 	if p.Start == nil {
 		p.Start = s.Command
 	}

@@ -46,6 +46,8 @@ type Container struct {
 	Aliases map[string]string `yaml:"-"`
 	// Mounts is a map from a path in the container to a path on this machine.
 	Mounts map[string]string `yaml:"-"`
+
+	deployment compose.Deployment
 }
 
 // These constants are the valid values in [Container.Hosts].

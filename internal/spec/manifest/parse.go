@@ -64,6 +64,9 @@ func (d Folder) Stat(name string) (fs.FileInfo, error) {
 
 func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, error) {
 	f := newProblemList(source)
+	if folder, isFolder := dir.(Folder); isFolder {
+		t.Dir = string(folder)
+	}
 	decoder := yamlfile.Decoder{ShorthandOf: shorthandFormOf, ReportMistake: f.addAt, PositionByKey: f.positionByKey, EmptyFileHint: "write at least name, app, relay, committed and event"}
 	if decoder.Decode(text, &t.Manifest) {
 		resolveSecrets(&t, dir, f)
@@ -113,7 +116,9 @@ func checkFoldersExist(t Target, dir fs.FS, f *problemList) {
 	if len(t.Build) > 0 {
 		return
 	}
-	requireFolder("schema.dir", t.Schema.Dir, dir, f)
+	if !MigrationOf(t.Schema).InContainer() {
+		requireFolder("schema.dir", t.Schema.Dir, dir, f)
+	}
 	forEachProcess(t, func(role string, p Process) {
 		if !p.InContainer() {
 			requireFolder(role+".dir", p.Dir, dir, f)

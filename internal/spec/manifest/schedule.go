@@ -35,8 +35,8 @@ func checkSchedule(t Target, f *problemList) {
 		checkScheduledRequest(t, f)
 		return
 	}
-	if r.InContainer() {
-		f.add(key, "outboxtest cannot schedule a container; run its command on this machine with start")
+	if RunsInEngine(t.Manifest, r.Process) {
+		f.add(key, "outboxtest cannot schedule a container; run its command on this machine with start, or write isolate: true")
 	}
 	if r.Ready != (Ready{}) {
 		f.add("relay.ready", "a scheduled command works once and exits, so it is never ready; leave the key out")

@@ -44,12 +44,13 @@ func (m Manifest) ServiceNames() []string { return slices.Sorted(maps.Keys(m.Ser
 // ServiceKey returns the manifest key of a side service, such as services.redis.
 func ServiceKey(name string) string { return yamlfile.JoinKey("services", name) }
 
-// ServicesUsedBy returns the other side services whose addresses a service uses. They must start before it.
+// ServicesUsedBy returns the other side services whose addresses a service uses, or on which it depends. They must start before it.
 func (m Manifest) ServicesUsedBy(name string) []string {
 	s := m.Services[name]
 	texts := slices.Concat(s.Start, slices.Collect(maps.Values(s.Env)), slices.Collect(maps.Values(s.Files)))
+	awaited := m.awaitedServices(s)
 	return slices.DeleteFunc(m.ServiceNames(), func(other string) bool {
-		return other == name || !slices.ContainsFunc(texts, func(text string) bool {
+		return other == name || !slices.Contains(awaited, other) && !slices.ContainsFunc(texts, func(text string) bool {
 			return templateDependsOn(text, nil, func(a *Addresses, w string) { a.Services = map[string]ServiceAddress{other: {w, w, w}} })
 		})
 	})
@@ -122,7 +123,8 @@ func checkService(t Target, name string, s Service, f *problemList) {
 		return
 	}
 	checkProcessInScope(t, key, s.Process, serviceTemplateScope(), f)
-	if s.InContainer() && s.Compose == "" && s.Port == 0 && len(s.Replaces) == 0 && !f.hasProblem(key) {
+	lacksPort := s.Compose == "" && s.Port == 0 && len(s.Replaces) == 0
+	if RunsInEngine(t.Manifest, s.Process) && lacksPort && !f.hasProblem(key) {
 		f.add(key+".port", "the key is missing; write the port on which the service listens in its container, such as 6379")
 	}
 }
@@ -149,6 +151,11 @@ func fillServicesFromComposeFiles(t *Target, f *problemList) {
 			checkService(*t, name, s, f)
 		}
 		t.Services[name] = s
+	}
+	for _, name := range t.ServiceNames() {
+		if key := ServiceKey(name); !f.hasProblem(key) && t.usesItselfThroughOthers(name) {
+			f.add(key, "the service depends on a service that depends on it, so neither can start first; correct depends_on")
+		}
 	}
 }
 

@@ -89,7 +89,7 @@ func forEachSettingsUser(m *Manifest, visit func(settingsUser)) {
 		}
 	}
 	role := func(key string, p *Process) {
-		visit(settingsUser{key, &p.Settings, &p.Env, m.Isolate && !p.InContainer()})
+		visit(settingsUser{key, &p.Settings, &p.Env, m.Isolate})
 		commands(key+".beside", p.Beside, m.Isolate)
 	}
 	commands("build", m.Build, false)
@@ -104,7 +104,7 @@ func forEachSettingsUser(m *Manifest, visit func(settingsUser)) {
 	m.Services = maps.Clone(m.Services)
 	for _, name := range m.ServiceNames() {
 		s := m.Services[name]
-		visit(settingsUser{ServiceKey(name), &s.Settings, &s.Env, false})
+		visit(settingsUser{ServiceKey(name), &s.Settings, &s.Env, RunsFromImage(*m, s.Process)})
 		m.Services[name] = s
 	}
 }

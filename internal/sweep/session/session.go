@@ -209,7 +209,7 @@ func (s *Session) Close() error {
 	}
 	s.classArchives.Close()
 	stacks := slices.Concat(s.Stacks, s.spares.stacks)
-	errs := []error{parallel.All(len(stacks), func(i int) error { return stacks[i].Close() }), s.Engine.close()}
+	errs := []error{parallel.All(len(stacks), func(i int) error { return stacks[i].Close() }), s.containers.Close(), s.Engine.close()}
 	s.Stacks, s.spares.stacks = nil, nil
 	if s.Guard != nil {
 		errs = append(errs, s.Guard.Close())

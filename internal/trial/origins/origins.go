@@ -13,6 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/callsite"
 	"github.com/outboxtest/outboxtest/internal/host/callsite/tracer"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/targets"
@@ -33,22 +34,34 @@ type Recorder struct {
 type instance struct {
 	callsite.Recording
 	journal *callsite.Journal // nil before the first order, and after the trial
+	image   *callsite.Image   // nil for a program of this machine
 }
 
 func isLocalCommand(t targets.Target, role string) bool {
 	p := t.Process(role)
-	return len(p.Start) > 0 && !p.InContainer()
+	return len(p.Start) > 0 && !p.InContainer() || manifest.RunsFromImage(t.Manifest, p)
 }
 
 // SourceFolders returns the folders that hold the target's own code. It returns nil if no role can be recorded.
 func SourceFolders(t targets.Target) (folders []string) {
 	for role := range target.InstanceCountByRole(t, scenario.Scenario{}) {
 		if isLocalCommand(t, role) {
-			folders = append(folders, t.Dir, t.WorkDir(t.Process(role)))
+			folders = append(append(folders, t.Dir), foldersOf(t, t.Process(role))...)
 		}
 	}
 	slices.Sort(folders)
 	return slices.Compact(folders)
+}
+
+func foldersOf(t targets.Target, p targets.Process) []string {
+	switch {
+	case !p.InContainer():
+		return []string{t.WorkDir(p)}
+	case p.Dockerfile != "":
+		context, _ := t.BuildFolder(p.Container)
+		return []string{context}
+	}
+	return nil
 }
 
 // Prepare changes the commands of the instances, which must not have started. The caller must call [Recorder.End].
@@ -59,12 +72,12 @@ func (r *Recorder) Prepare(l *target.Launcher, g *target.Group) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.instances, r.arrivals = map[string]*instance{}, map[history.ExchangeKey]callsite.Arrival{}
-	r.dir = filepath.Join(l.ConfigFilesDir, "origins")
+	r.dir = l.OriginsDir()
 	for _, in := range g.All() {
 		if in.IsBuiltin || !isLocalCommand(l.Target, in.ID.Role) {
 			continue
 		}
-		r.instances[in.ID.String()] = &instance{}
+		r.instances[in.ID.String()] = &instance{image: in.Image()}
 		in.ReadyTimeout *= slowdown
 		in.FreezeCommand()
 		in.Spec.Env = callsite.WithHooks(in.Spec.Env, r.dir, filepath.Join(r.dir, in.ID.String()), string(l.Stack.Broker.Descriptor().Kind))
@@ -84,6 +97,9 @@ func (r *Recorder) Begin() {
 	for name, in := range r.instances {
 		if journal, err := callsite.CreateJournal(filepath.Join(r.dir, name)); err == nil {
 			in.journal = journal
+			if in.image != nil { // it may have a user of its own, and the folder around the journals is private
+				_ = os.Chmod(filepath.Join(r.dir, name), 0o666)
+			}
 		}
 	}
 }
@@ -144,5 +160,6 @@ func (r *Recorder) Lines(p *callsite.Project, x *history.Exchange) []callsite.Li
 	if !found {
 		return nil
 	}
-	return r.instances[x.Instance()].Lines(p, a)
+	in := r.instances[x.Instance()]
+	return in.Lines(p.In(in.image), a)
 }

@@ -1,6 +1,7 @@
 package target
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,14 +15,18 @@ import (
 const besideVariable = "OUTBOXTEST_BESIDE"
 
 // besideScript returns the shell text that starts the commands in the background, and starts each again after a failure.
-func (l *Launcher) besideScript(key string, commands []manifest.Command, a manifest.Addresses) (string, error) {
+func (l *Launcher) besideScript(key string, p manifest.Process, a manifest.Addresses) (string, error) {
 	var script strings.Builder
-	for _, c := range commands {
+	for _, c := range p.Beside {
 		var s proc.Spec
 		if err := expandCommand(&s, key, c.Run, key, c.Env, a); err != nil {
 			return "", err
 		}
-		fmt.Fprintf(&script, "(cd %s && until env %s; do sleep 1; done) >&2 &\n", shellwords.Join(l.Target.CommandDir(c)), shellwords.Join(slices.Concat(s.Env, s.Argv)...))
+		dir := l.Target.CommandDir(c)
+		if p.InContainer() {
+			dir = cmp.Or(c.Dir, ".")
+		}
+		fmt.Fprintf(&script, "(cd %s && until env %s; do sleep 1; done) >&2 &\n", shellwords.Join(dir), shellwords.Join(slices.Concat(s.Env, s.Argv)...))
 	}
 	return script.String(), nil
 }

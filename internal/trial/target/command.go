@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 
@@ -17,14 +18,8 @@ import (
 // runRequestCommand runs a request's command to its end, where it reaches the app's port. It also returns the end of
 // the command's standard error.
 func (e exchange) runRequestCommand(ctx context.Context, call manifest.Call) (_ Response, stderr string, _ error) {
-	app := e.instance.Spec
-	spec := proc.Spec{
-		Name: call.Argv[0], Argv: call.Argv, Dir: cmp.Or(app.Dir, e.app.manifestDir), Env: app.Env,
-		PipeStdin: call.Body != "", PipeStdout: true, Secrets: app.Secrets, Guard: app.Guard, Launch: app.Launch,
-	}
-	if e.instance.container != nil { // the app's folder and environment are those of its container
-		spec.Dir, spec.Env = e.app.manifestDir, append(environmentWithoutHarnessVars(), manifest.Environment(e.addresses)...)
-	}
+	spec := e.commandSpec(call.Argv)
+	spec.PipeStdin, spec.PipeStdout = call.Body != "", true
 	appProcess := e.instance.Status().process
 	p, err := proc.Start(ctx, spec)
 	if err != nil {
@@ -52,6 +47,24 @@ func (e exchange) runRequestCommand(ctx context.Context, call manifest.Call) (_ 
 	default:
 		return Response{Status: state.Code, Body: output}, p.Tail(), nil
 	}
+}
+
+func (e exchange) commandSpec(argv []string) proc.Spec {
+	in, app := e.instance, e.instance.Spec
+	if in.image != nil && e.prefersImage {
+		inside := in.image.commandBeside(argv)
+		if _, err := inside.Program(); err == nil {
+			return inside
+		}
+	}
+	spec := proc.Spec{Name: argv[0], Argv: argv, Dir: cmp.Or(app.Dir, e.app.manifestDir), Env: app.Env, Secrets: app.Secrets, Guard: app.Guard, Launch: app.Launch}
+	if in.container != nil || in.image != nil { // the app's folder and environment are those of its image
+		spec.Dir, spec.Env = e.app.manifestDir, append(environmentWithoutHarnessVars(), manifest.Environment(e.addresses)...)
+	}
+	if in.image != nil {
+		spec.Env = slices.DeleteFunc(spec.Env, isInheritedProxySetting)
+	}
+	return spec
 }
 
 // readOutputUntilExit returns the start of the standard output, without the last line's end.

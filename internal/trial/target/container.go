@@ -29,14 +29,18 @@ type Process interface {
 	Tail() string
 }
 
-// RequestStop asks a process to shut down, as a deployment does. A local process gets SIGTERM, and a container gets
-// its stop signal. It is no error if the process has already exited.
+// RequestStop asks a process to shut down, as a deployment does. It gets SIGTERM, or the stop signal of its
+// image. It is no error if the process has already exited.
 func RequestStop(p Process) (err error) {
-	switch run, isContainer := p.(*containerRun); {
-	case !isContainer:
-		err = p.Signal(syscall.SIGTERM)
-	case !run.hasEnded(): // otherwise the container may have been restarted
+	switch run := p.(type) {
+	case *proc.Process:
 		err = run.RequestStop()
+	case *containerRun:
+		if !run.hasEnded() { // otherwise the container may have been restarted
+			err = run.RequestStop()
+		}
+	default:
+		err = p.Signal(syscall.SIGTERM)
 	}
 	if errors.Is(err, os.ErrProcessDone) {
 		return nil

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/host/engine"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -22,20 +23,24 @@ type Containers struct {
 	mu                     sync.Mutex
 	freeNetworks           []*engine.Network
 	imageNameByBuildInputs map[string]string // the key is the build folder, the Dockerfile, its stage and the build arguments
+	store                  imageStore
 }
 
 // NewContainers returns a Containers that has no images and no networks yet. The function connect is called each
 // time that a role needs a container. That function must return the same engine until the engine is closed.
 func NewContainers(connect func(ctx context.Context) (*engine.Engine, error)) *Containers {
-	return &Containers{connectToEngine: connect, imageNameByBuildInputs: map[string]string{}}
+	return &Containers{
+		connectToEngine: connect, imageNameByBuildInputs: map[string]string{},
+		store: imageStore{imageByName: map[string]*unpackedImage{}, volumesByDir: map[string]*isolate.Volumes{}},
+	}
 }
 
 // prepareImage checks, before the first trial, that a container engine is available and that the role's image can
 // be built.
-func (l *Launcher) prepareImage(ctx context.Context, role string) error {
-	config := l.Target.Process(role).Container
-	if !config.InContainer() {
-		return nil
+func (l *Launcher) prepareImage(ctx context.Context, role string, config targets.Container) error {
+	if l.Target.Isolate {
+		_, err := l.Containers.unpack(ctx, l.Target, role, config)
+		return err
 	}
 	if l.Containers == nil {
 		return fmt.Errorf("run %s in a container: the job has no container engine", role)
@@ -58,13 +63,17 @@ func (c *Containers) ensureImage(ctx context.Context, target targets.Target, rol
 		return "", fmt.Errorf("build the image of %s: %w", role, err)
 	}
 	dir, file := target.BuildFolder(config)
-	key := fmt.Sprintf("%q %q %q %q", dir, file, config.Stage, config.Arguments) // fmt prints a map in the order of its keys
+	key := fmt.Sprintf("%q %q %q %q %t", dir, file, config.Stage, config.Arguments, target.Isolate) // fmt prints a map in the order of its keys
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.imageNameByBuildInputs[key] != "" {
 		return c.imageNameByBuildInputs[key], nil
 	}
-	name, err := e.Build(ctx, engine.Dockerfile{Dir: dir, File: filepath.FromSlash(file), Args: config.Arguments, Stage: config.Stage})
+	build := e.Build
+	if target.Isolate { // the image has to keep its id, or each run would unpack it again
+		build = e.BuildWithCache
+	}
+	name, err := build(ctx, engine.Dockerfile{Dir: dir, File: filepath.FromSlash(file), Args: config.Arguments, Stage: config.Stage})
 	if err != nil {
 		if ctx.Err() != nil {
 			return "", ctx.Err()

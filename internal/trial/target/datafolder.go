@@ -25,22 +25,32 @@ func (l *Launcher) keepDataOf(createSchema func() error) (err error) {
 	if err := createSchema(); err != nil {
 		return err
 	}
+	if l.volumes != nil {
+		if err := l.volumes.Keep(); err != nil {
+			return err
+		}
+	}
 	if !l.HasDataFiles() {
 		return nil
 	}
 	return copyFolder(l.dataDir(), l.schemaDataDir())
 }
 
-// HasDataFiles reports whether the target has written to its data folder.
+// HasDataFiles reports whether the target has written to its data folder, or may have written to a volume.
 func (l *Launcher) HasDataFiles() bool {
 	entries, _ := os.ReadDir(l.dataDir())
-	return len(entries) > 0
+	return len(entries) > 0 || l.usesVolumes()
 }
 
-// CreateDataFolder gives a trial a data folder with what the schema step wrote, and nothing else.
+// CreateDataFolder gives a trial a data folder and volumes with what the schema step wrote, and nothing else.
 func (l *Launcher) CreateDataFolder() error {
 	if err := l.RemoveDataFolder(); err != nil {
 		return err
+	}
+	if l.volumes != nil {
+		if err := l.volumes.Reset(); err != nil {
+			return err
+		}
 	}
 	if _, err := os.Stat(l.schemaDataDir()); !errors.Is(err, fs.ErrNotExist) {
 		return copyFolder(l.schemaDataDir(), l.dataDir())

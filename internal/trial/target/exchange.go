@@ -24,6 +24,8 @@ type exchange struct {
 	instance  *Instance
 	addresses manifest.Addresses
 	dial      func(context.Context) (net.Conn, error)
+	// prefersImage means that a command runs in the instance's image, if that has the program.
+	prefersImage bool
 }
 
 // notSentError says that the app never got the request. After any other error, the request's outcome is unknown.

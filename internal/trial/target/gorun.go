@@ -18,7 +18,7 @@ func (l *Launcher) PutGoRunOnClock(ctx context.Context) {
 	for _, role := range l.TestedRoles() {
 		p := l.Target.Process(role)
 		argv := goRunWithoutRunning(p.Start)
-		if argv == nil || os.MkdirAll(l.LogsDir, 0o755) != nil {
+		if argv == nil || p.InContainer() || os.MkdirAll(l.LogsDir, 0o755) != nil {
 			continue
 		}
 		s := proc.Spec{

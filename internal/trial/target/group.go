@@ -120,7 +120,7 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, db databas
 			in := &Instance{ID: role.Instance(i), IsPooled: slices.Contains(l.PooledRoles(s), role)}
 			in.hasGuest = manifest.ConsumerIn(l.Target.Manifest, string(role)).Key != ""
 			g.Add(in) // add it now, so that Release can free its container and its port after an error
-			if in.container, err = l.newContainer(g.ctx, in.ID.Role); err != nil {
+			if err := l.provideImage(g.ctx, in, in.ID.String()); err != nil {
 				return err
 			}
 			databaseAddr, brokerAddr, err := l.addProxies(g.Board, in, database.Of(db, in.ID.Role).Name())
@@ -185,7 +185,7 @@ func (g *Group) Start(roles ...faults.Role) error {
 		err := in.Start()
 		if failed, ok := errors.AsType[*startError](err); ok {
 			fix := "check " + in.ID.Role + ".start in the manifest"
-			if in.container != nil {
+			if in.container != nil || in.image != nil {
 				fix = "check that docker run starts it, and check the container settings of " + in.ID.Role + " in the manifest"
 			}
 			return &TargetError{Stage: StageStart, Instance: in.ID.String(), What: "does not start: " + failed.err.Error(), Mend: fix}
@@ -291,7 +291,7 @@ func (g *Group) LocalPIDs() (own []int) {
 	}
 	if g.services != nil {
 		for _, s := range g.services.list {
-			if local, ok := s.process.(*proc.Process); ok {
+			if local, ok := s.process.(*proc.Process); ok && !s.isOneShot() {
 				own = append(own, local.Pid())
 			}
 		}

@@ -36,9 +36,10 @@ type Instance struct {
 	ReadyTimeout time.Duration
 
 	files     instanceFiles
-	container *container   // nil for a local process
-	isolation *isolation   // nil unless the instance has a network namespace
-	java      *jvm.Command // nil unless the instance's program is java
+	container *container    // nil for a local process
+	image     *imageProcess // nil unless the local process comes from an image
+	isolation *isolation    // nil unless the instance has a network namespace
+	java      *jvm.Command  // nil unless the instance's program is java
 	group     *Group
 	// isScheduled is true if the command runs only in [Instance.RunOnce].
 	isScheduled bool
@@ -160,6 +161,11 @@ func (in *Instance) prepareStart(argv []string) (proc.Spec, *readinessProbe, err
 	in.subscription.reset()
 	if err := in.files.write(); err != nil {
 		return spec, nil, err
+	}
+	if in.image != nil {
+		if err := in.isolation.namespace.WriteFiles(in.image.contentByPath); err != nil {
+			return spec, nil, err
+		}
 	}
 	if in.Port != nil {
 		if err := in.Port.FreeBeforeInstanceStart(); err != nil {

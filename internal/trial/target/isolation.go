@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 
@@ -49,6 +50,8 @@ type isolation struct {
 	destinations  []isolate.Destination
 	mysql         *login.MySQL           // nil unless the database speaks that protocol
 	ownRole       atomic.Pointer[string] // nil until a login has kept its user
+	image         *imageProcess          // nil for a program of this machine
+	services      *sideServices
 }
 
 // checkIsolation returns an error if the manifest has isolate, and this machine or its database does not allow that.
@@ -72,7 +75,17 @@ func newIsolation(l *Launcher, in *Instance) *isolation {
 	if builtin, _ := l.builtinRole(in.ID); !l.Target.Isolate || builtin != "" || in.container != nil {
 		return nil
 	}
-	return &isolation{launcher: l, name: in.ID.String(), role: in.ID.Role, createsSchema: in.group == nil, isPooled: in.IsPooled, port: cmp.Or(l.Target.Process(in.ID.Role).Port, defaultIsolatedPort), entrances: map[faults.Server]wire.Entrance{}}
+	return &isolation{launcher: l, name: in.ID.String(), role: in.ID.Role, createsSchema: in.group == nil, isPooled: in.IsPooled, port: l.isolatedPort(in), image: in.image, entrances: map[faults.Server]wire.Entrance{}}
+}
+
+// isolatedPort gives a container's default port only to a role that is expected to listen. Any other may call a service at that port.
+func (l *Launcher) isolatedPort(in *Instance) int {
+	p := l.Target.Process(in.ID.Role)
+	if listens := p.Ready.Port || p.Ready.Get != "" || in.ID.Is(faults.App); listens && in.image != nil {
+		port, _ := strconv.Atoi(p.Listens())
+		return port
+	}
+	return cmp.Or(p.Port, defaultIsolatedPort)
 }
 
 // addProxy returns the address of the new proxy in the namespace.
@@ -110,18 +123,30 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 		routes.Broker = isolate.Protocol(s.brokerKind())
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.Services)) {
-		service := isolate.Service{Name: name, Addr: a.Services[name].Addr, Ports: l.Target.Services[name].Replaces}
+		service := s.services.routeTo(name, l.Target.Services[name], a.Services[name].Addr)
 		if !s.createsSchema { // a migration has no proxy to a destination
 			service.ProxyAddr = l.proxyOfMock(name, a)
 		}
 		routes.Services = append(routes.Services, service)
 	}
-	if s.namespace, err = isolate.Open(ctx, isolate.Options{SelfCommand: l.SelfCommand, Guard: l.Guard, Port: s.port, Routes: routes}); err != nil {
-		return fmt.Errorf("isolate %s: %w", spec.Name, err)
+	if err := s.openNamespace(ctx, routes, spec); err != nil {
+		return err
 	}
 	s.board.WatchBacklog(s.namespace.Backlog())
-	spec.Launch, spec.Env = s.namespace.Launch, slices.DeleteFunc(spec.Env, isInheritedProxySetting)
 	return nil
+}
+
+func (s *isolation) openNamespace(ctx context.Context, routes isolate.Routes, spec *proc.Spec) error {
+	l := s.launcher
+	image, err := s.image.options(l)
+	if err != nil {
+		return err
+	}
+	if s.namespace, err = isolate.Open(ctx, isolate.Options{SelfCommand: l.SelfCommand, Guard: l.Guard, Port: s.port, Routes: routes, Image: image}); err != nil {
+		return fmt.Errorf("isolate %s: %w", spec.Name, err)
+	}
+	spec.Launch, spec.Env = s.namespace.Launch, slices.DeleteFunc(spec.Env, isInheritedProxySetting)
+	return s.image.enter(s.namespace, spec)
 }
 
 func (s *isolation) dialect() databases.Dialect {
@@ -213,9 +238,9 @@ func (s *isolation) explain(e *TargetError) *TargetError {
 }
 
 // migrateInIsolation runs the migration command in a namespace that leads to the database and to the side services.
-func (l *Launcher) migrateInIsolation(ctx context.Context, a manifest.Addresses, spec proc.Spec) (err error) {
+func (l *Launcher) migrateInIsolation(ctx context.Context, a manifest.Addresses, spec proc.Spec, image *imageProcess, services *sideServices) (err error) {
 	board := l.NewBoard(wire.Options{Log: l.Log})
-	s := &isolation{launcher: l, name: spec.Name, createsSchema: true, entrances: map[faults.Server]wire.Entrance{}}
+	s := &isolation{launcher: l, name: spec.Name, createsSchema: true, image: image, services: services, entrances: map[faults.Server]wire.Entrance{}}
 	defer func() { err = errors.Join(err, board.Close(), s.close()) }()
 	if _, err := s.addProxy(board, faults.App.Instance(0).To(faults.Postgres), l.Stack.Database.Addr(), l.migrationCodec(a.Database.Name)); err != nil {
 		return err

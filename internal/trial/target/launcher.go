@@ -17,6 +17,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/goclock"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
@@ -56,6 +57,7 @@ type Launcher struct {
 	schemaSlots   []database.LogicalSlot // set by Prepare
 	authority     *authority.Authority   // set by Prepare if the manifest has tls
 	trustDir      string                 // the folder with its certificate
+	volumes       *isolate.Volumes       // set by Prepare if a process runs from an image
 
 	goLinkStepByRole map[string]*goclock.LinkStep // set by PutGoRunOnClock
 }
@@ -77,6 +79,9 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 	if err := l.PrepareImages(ctx); err != nil {
 		return err
 	}
+	if err := l.openVolumes(ctx); err != nil {
+		return err
+	}
 	if err := l.keepDataOf(func() error { return l.createTemplates(ctx) }); err != nil {
 		return fmt.Errorf("prepare the template database: %w", err)
 	}
@@ -89,12 +94,9 @@ func (l *Launcher) Engine() engines.Engine { return engines.Of(l.Stack.Database.
 
 // PrepareImages builds the images that are not built yet. It needs only the fields Target and Containers.
 func (l *Launcher) PrepareImages(ctx context.Context) error {
-	keys := l.TestedRoles()
-	for _, name := range l.Target.ServiceNames() {
-		keys = append(keys, manifest.ServiceKey(name))
-	}
-	for _, role := range keys {
-		if err := l.prepareImage(ctx, role); err != nil {
+	containers := l.containersByKey()
+	for _, key := range slices.Sorted(maps.Keys(containers)) {
+		if err := l.prepareImage(ctx, key, containers[key]); err != nil {
 			return err
 		}
 	}

@@ -69,7 +69,7 @@ func (s *isolation) sessions(ctx context.Context, a manifest.DatabaseAddress) (f
 // databaseToCreate returns "" if no migration needs the database, because creating it may outlast the timeout of a trial's first login.
 func (s *isolation) databaseToCreate(name string) string {
 	schema, files := manifest.SchemaOf(s.launcher.Target, s.role)
-	if hasProgram := len(schema.Run) > 0 || schema.ByApp || schema.ByConsumer; len(files) > 0 && !hasProgram {
+	if hasProgram := manifest.HasMigration(schema) || schema.ByApp || schema.ByConsumer; len(files) > 0 && !hasProgram {
 		return ""
 	}
 	return name

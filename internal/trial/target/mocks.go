@@ -40,6 +40,9 @@ func (l *Launcher) proxyOfMock(service string, a manifest.Addresses) string {
 // leadToServices gives the instance the addresses of the side services. That of a mock leads to the instance's proxy, because a call
 // that went past it would count as never made. In isolation the router sees to that.
 func (l *Launcher) leadToServices(services *sideServices, in *Instance) (err error) {
+	if in.isolation != nil {
+		in.isolation.services = services
+	}
 	seen := &sideServices{}
 	for _, s := range services.services() {
 		if proxy := l.proxyOfMock(s.name, in.Addresses); proxy != "" && in.isolation == nil {

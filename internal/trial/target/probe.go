@@ -24,6 +24,8 @@ const (
 	maxProbeInterval = 250 * time.Millisecond
 	// probeTimeout is how long one readiness check waits for a response.
 	probeTimeout = 5 * time.Second
+	// healthCheckTimeout is an engine's default.
+	healthCheckTimeout = 30 * time.Second
 	// maxBodyExcerptBytes is how much of a response body an error shows.
 	maxBodyExcerptBytes = 200
 	// startupClockInterval is the interval at which the probe measures how long a process has been starting.
@@ -37,11 +39,14 @@ const (
 // readinessProbe checks whether a started process is ready. The probe does not use a proxy, so its requests are
 // not in the history.
 type readinessProbe struct {
-	rule                    targets.Ready
-	logPattern              *regexp.Regexp
-	port                    string
-	connect                 func(ctx context.Context) (net.Conn, error)
-	hasSubscribed           func() bool
+	rule          targets.Ready
+	logPattern    *regexp.Regexp
+	port          string
+	connect       func(ctx context.Context) (net.Conn, error)
+	hasSubscribed func() bool
+	// checkHealth is nil unless the health check of a compose service has to pass too. Without needsPort, it decides alone.
+	checkHealth             func(context.Context) (result string, isHealthy bool)
+	needsPort               bool
 	logLineMatched          chan struct{} // closed by the first line that matches
 	closeLogLineMatchedOnce sync.Once
 	// lastProgress is [Group.LastStartProgress] for the probe's instance.
@@ -62,6 +67,9 @@ func newProbe(in *Instance) (*readinessProbe, error) {
 			return 0
 		}
 		return in.group.LastStartProgress(in.ID)
+	}
+	if in.ReadyRule.Port && in.image.healthCheck() != nil {
+		p.checkHealth, p.needsPort = in.image.checkHealth, in.group != nil || in.image.config.Port != 0
 	}
 	if in.ReadyRule.Log != "" {
 		pattern, err := regexp.Compile(in.ReadyRule.Log)
@@ -96,6 +104,8 @@ func (p *readinessProbe) String() string {
 	switch {
 	case p.rule.Get != "":
 		text = fmt.Sprintf("a 2xx to GET %s on its port %s", p.rule.Get, p.port)
+	case p.checkHealth != nil:
+		text = "the health check of its compose service to pass"
 	case p.rule.Port:
 		text = fmt.Sprintf("its port %s to take connections", p.port)
 	case p.rule.Subscribed:
@@ -119,14 +129,16 @@ func (p *readinessProbe) pollUntilReady(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
-	try := p.checkPort
-	if p.rule.Get != "" {
+	try, timeout := p.checkPort, probeTimeout
+	if p.checkHealth != nil {
+		try, timeout = p.checkPortAndHealth, healthCheckTimeout
+	} else if p.rule.Get != "" {
 		try = p.checkHTTPGet
 	} else if p.rule.Subscribed {
 		try = func(context.Context) (string, bool) { return "", p.hasSubscribed() }
 	}
 	for begin := time.Now(); ; {
-		attempt, cancel := context.WithTimeout(ctx, probeTimeout)
+		attempt, cancel := context.WithTimeout(ctx, timeout)
 		result, up := try(attempt)
 		cancel()
 		if up {
@@ -159,6 +171,13 @@ func (p *readinessProbe) checkPort(ctx context.Context) (result string, up bool)
 	}
 	_ = conn.Close()
 	return "", true
+}
+
+func (p *readinessProbe) checkPortAndHealth(ctx context.Context) (result string, up bool) {
+	if result, up := p.checkPort(ctx); p.needsPort && !up {
+		return "port " + p.port + ": " + result, false
+	}
+	return p.checkHealth(ctx)
 }
 
 func (p *readinessProbe) checkHTTPGet(ctx context.Context) (result string, up bool) {

@@ -101,18 +101,23 @@ func (g *Group) UsePlace(requests []targets.Request) error {
 // SendSetupRequest sends one request that belongs to no order. The values that it saves are available to all later
 // requests. If the request fails, the answer has a TargetError.
 func (g *Group) SendSetupRequest(ctx context.Context, app *Instance, r targets.Request) Answer {
-	return g.SendSetupStep(ctx, app, targets.SetupStep{Request: r})
+	return g.sendStep(ctx, app, targets.SetupStep{Request: r}, false)
 }
 
-// SendSetupStep is like [Group.SendSetupRequest], but the step may name another process than the app.
+// SendSetupStep is like [Group.SendSetupRequest], but the step may name another process than the app. Its command runs in that
+// process's image, if there is one that has the program.
 func (g *Group) SendSetupStep(ctx context.Context, app *Instance, step targets.SetupStep) Answer {
+	return g.sendStep(ctx, app, step, !strings.HasPrefix(step.Role, manifest.ServiceKey("")))
+}
+
+func (g *Group) sendStep(ctx context.Context, app *Instance, step targets.SetupStep, prefersImage bool) Answer {
 	r := step.Request
 	reader, err := manifest.CompileSave(r)
 	if err != nil {
 		return Answer{Outcome: properties.Failed, Reason: err.Error(), TargetError: &TargetError{Stage: StageManifest, What: err.Error()}}
 	}
 	h := g.requests
-	e := exchange{request: request{r, reader, r.Accepts}, app: h, instance: app, addresses: manifest.WithSharedBroker(app.Addresses), dial: app.dial}
+	e := exchange{request: request{r, reader, r.Accepts}, app: h, instance: app, addresses: manifest.WithSharedBroker(app.Addresses), dial: app.dial, prefersImage: prefersImage}
 	e.addresses.Saved = g.SetupValues()
 	if e = e.toRecipientOf(step); step.Role != "" || step.Port != 0 {
 		e.awaitListener(ctx)

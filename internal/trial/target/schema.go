@@ -54,7 +54,7 @@ func (l *Launcher) completeSchema(ctx context.Context, session database.Session)
 }
 
 func (l *Launcher) hasSchemaProgram() bool {
-	return len(l.Target.Schema.Run) > 0 || l.Target.Schema.ByApp
+	return manifest.HasMigration(l.Target.Schema) || l.Target.Schema.ByApp
 }
 
 // runSchemaProgram runs the migration command, or the app if there is no such command. It then waits until that
@@ -70,7 +70,7 @@ func (l *Launcher) runSchemaProgram(ctx context.Context, session database.Sessio
 		return err
 	}
 	run := l.createSchemaByApp
-	if len(l.Target.Schema.Run) > 0 {
+	if manifest.HasMigration(l.Target.Schema) {
 		run = l.migrate
 	}
 	if err := run(ctx, session.DatabaseName(), logs, services); err != nil {
@@ -93,7 +93,11 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string, services 
 			return err
 		}
 	}
-	a := manifest.Addresses{Database: l.databaseAddress(database, addr), Data: l.dataDir(), TLS: l.provideTrustFiles(nil)}
+	image, err := l.newImageProcess(ctx, "schema", "schema", manifest.MigrationOf(l.Target.Schema))
+	if err != nil {
+		return err
+	}
+	a := manifest.Addresses{Database: l.databaseAddress(database, addr), Data: l.dataDir(), TLS: l.provideTrustFiles(nil, image)}
 	if a.Services, err = services.addressesFor(nil); err != nil {
 		return err
 	}
@@ -102,11 +106,17 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string, services 
 		Env:     append(environmentWithoutHarnessVars(), manifest.DatabaseEnvironment(a.Database)...),
 		LogPath: filepath.Join(logs, "migration.log"),
 	}
+	if image != nil {
+		image.begin(&s, c.Dir, manifest.DatabaseEnvironment(a.Database))
+	}
 	if err := expandCommand(&s, "schema.run", c.Run, "schema.env", c.Env, a); err != nil {
 		return err
 	}
+	if image != nil {
+		s.Argv = image.command(s.Argv)
+	}
 	if s.Env = withTrust(s.Env, a.TLS); l.Target.Isolate {
-		return l.migrateInIsolation(ctx, a, s)
+		return l.migrateInIsolation(ctx, a, s, image, services)
 	}
 	return runCommand(ctx, StageSchema, s, migrationTimeout)
 }
@@ -126,7 +136,7 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string,
 	}
 	var board *wire.Board
 	app := &Instance{ID: faults.App.Instance(0)}
-	if app.container, err = l.newContainer(ctx, app.ID.Role); err != nil {
+	if err := l.provideImage(ctx, app, "schema"); err != nil {
 		return err
 	}
 	databaseAddr, brokerAddr := l.Stack.Database.Addr(), l.Stack.Broker.Addr()

@@ -26,6 +26,8 @@ type sideServices struct {
 	watchers sync.WaitGroup
 	// isStopping is set before the harness kills the services, so that their exits count as no failure.
 	isStopping atomic.Bool
+	// startedByName has each *sideService that has an address. The namespaces read it while further services start.
+	startedByName sync.Map
 }
 
 // sideService is one side service. It uses an [Instance] for its port, files, container and readiness check, but belongs
@@ -39,6 +41,8 @@ type sideService struct {
 	process Process // nil if the service did not start
 	probe   *readinessProbe
 	isReady bool
+	// forwarders leads from addr to a service that runs from an image.
+	forwarders forwarders
 }
 
 // StartServices starts the target's side services for a group, and waits until they are ready. It does nothing if the
@@ -72,6 +76,9 @@ func (l *Launcher) startServices(ctx context.Context, logsDir string, onExit fun
 		if err := s.awaitReady(ctx); err != nil {
 			return all, err
 		}
+		if s.isOneShot() {
+			continue
+		}
 		all.watchers.Go(func() {
 			if <-s.process.Done(); onExit != nil && !all.isStopping.Load() {
 				onExit(all.exitError())
@@ -99,22 +106,26 @@ func (l *Launcher) startServiceOnce(ctx context.Context, all *sideServices, name
 	}
 	s := &sideService{name: name, config: l.Target.Services[name], instance: &Instance{ID: faults.Instance{Role: manifest.ServiceKey(name)}}}
 	all.list = append(all.list, s)
-	if err := l.configureService(ctx, s, used, filepath.Join(all.dir, name), logsDir); err != nil {
+	if err := l.configureService(ctx, all, s, used, logsDir); err != nil {
 		return nil, err
 	}
+	all.startedByName.Store(name, s)
 	return s, s.start(ctx)
 }
 
 // configureService gives the service its port, its folder, the addresses of the services that it uses, and its command.
-func (l *Launcher) configureService(ctx context.Context, s *sideService, used *sideServices, dir, logsDir string) (err error) {
-	in, p, key := s.instance, s.config.Process, manifest.ServiceKey(s.name)
+func (l *Launcher) configureService(ctx context.Context, all *sideServices, s *sideService, used *sideServices, logsDir string) (err error) {
+	in, p, key, dir := s.instance, s.config.Process, manifest.ServiceKey(s.name), filepath.Join(all.dir, s.name)
 	in.ReadyRule, in.ReadyTimeout = cmp.Or(p.Ready, targets.Ready{Port: true}), p.StartBudget()
 	in.Spec = proc.Spec{Name: key, Dir: p.Dir, LogPath: filepath.Join(logsDir, key+".log"), Guard: l.Guard, Secrets: l.Secrets}
-	if in.container, err = l.newContainer(ctx, key); err != nil {
+	if err := l.provideImage(ctx, in, s.name); err != nil {
 		return err
 	}
 	if in.Addresses.Services, err = used.addressesFor(in.container); err != nil {
 		return err
+	}
+	if in.image != nil {
+		return l.configureImageService(ctx, all, s)
 	}
 	if err := l.assignPortAndFiles(in, p.Files, dir); err != nil {
 		return err
@@ -152,6 +163,9 @@ func (s *sideService) start(ctx context.Context) error {
 
 func (s *sideService) awaitReady(ctx context.Context) error {
 	in := s.instance
+	if s.isOneShot() {
+		return s.awaitCompletion(ctx)
+	}
 	waiting, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	s.isReady = s.isReady || s.probe.awaitReady(waiting, s.process, in.ReadyTimeout, giveUp)
@@ -162,7 +176,7 @@ func (s *sideService) awaitReady(ctx context.Context) error {
 		return cmp.Or(in.CheckPortFree(), s.exitError("before it was ready"))
 	}
 	where := "{{.Port}}"
-	if in.container != nil {
+	if in.container != nil || in.image != nil {
 		where = "port " + in.Addresses.Port + " of all addresses in its container"
 	}
 	return s.newError(fmt.Sprintf("was not ready within %v: waited for %s", in.ReadyTimeout, s.probe),
@@ -179,6 +193,9 @@ func (s *sideService) exitError(when string) error {
 
 func (s *sideService) newError(what, fix string) error {
 	e := &TargetError{Stage: StageServices, What: "the side service " + s.name + " " + what, Mend: fix}
+	if isolation := s.instance.isolation; isolation != nil {
+		e.Refused = isolation.describeRefused()
+	}
 	return e.withLog(newProcessLog(s.instance.Spec.LogPath, s.process.Tail()))
 }
 
@@ -227,7 +244,8 @@ func (all *sideServices) stop() (err error) {
 		if s.process != nil {
 			err = errors.Join(err, s.process.Kill())
 		}
-		if err = errors.Join(err, s.instance.releasePort()); s.instance.container != nil {
+		s.forwarders.close()
+		if err = errors.Join(err, s.instance.releasePort(), s.instance.isolation.close()); s.instance.container != nil {
 			containers = append(containers, s.instance.container)
 		}
 	}

@@ -47,7 +47,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	in.isScheduled = in.ID.Is(faults.Relay) && l.Target.Relay.Every > 0
 	builtin, settings := l.builtinRole(in.ID)
 	if in.IsBuiltin = builtin != ""; !in.IsBuiltin {
-		in.Addresses.TLS = l.provideTrustFiles(in.container)
+		in.Addresses.TLS = l.provideTrustFiles(in.container, in.image)
 		if err := l.assignPortAndFiles(in, p.Files, filesDir); err != nil {
 			return err
 		}
@@ -60,7 +60,9 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 		Env: append(environmentWithoutHarnessVars(), manifest.Environment(a)...),
 	}
 	s.Env = append(s.Env, ownPIDFile(*s)...)
-	if p.InContainer() { // a container inherits nothing from this machine
+	if in.image != nil {
+		in.image.begin(s, p.Dir, manifest.Environment(a))
+	} else if p.InContainer() { // a container inherits nothing from this machine
 		s.Dir, s.Env = p.Dir, manifest.Environment(a)
 	}
 	var command []string
@@ -89,16 +91,28 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	}
 	err := expandCommand(s, in.ID.Role+".start", command, in.ID.Role+".env", p.Env, a)
 	if err == nil {
-		in.besideScript, err = l.besideScript(in.ID.Role+".beside", p.Beside, a)
+		in.besideScript, err = l.besideScript(in.ID.Role+".beside", p, a)
 	}
-	if !in.IsBuiltin {
-		*s = l.goLinkStepByRole[in.ID.Role].Apply(*s)
-		s.Env = l.Clock.Env(withTrust(s.Env, a.TLS))
+	if err != nil {
+		return err
 	}
-	if err == nil && !p.InContainer() && l.ClassArchives != nil {
+	return l.completeSpec(in)
+}
+
+// completeSpec adds the clock, the trusted authority, and what makes a start quicker.
+func (l *Launcher) completeSpec(in *Instance) error {
+	s := &in.Spec
+	if in.IsBuiltin {
+		return nil
+	}
+	if s.Env = withTrust(s.Env, in.Addresses.TLS); in.image != nil {
+		return in.image.complete(s, l.Clock)
+	}
+	*s = l.goLinkStepByRole[in.ID.Role].Apply(*s)
+	if s.Env = l.Clock.Env(s.Env); in.container == nil && l.ClassArchives != nil {
 		in.java = l.ClassArchives.Find(*s)
 	}
-	return err
+	return nil
 }
 
 // ownPIDFile returns a variable for a Rack application. Rails does not start while its folder has the pid file of another instance.
@@ -142,6 +156,10 @@ func (l *Launcher) assignPortAndFiles(in *Instance, templates map[string]string,
 	}
 	if len(templates) == 0 {
 		return nil
+	}
+	if in.image != nil {
+		dir, files = in.image.config.FilesInside(), &instanceFiles{}
+		defer func() { in.image.addFiles(*files) }()
 	}
 	in.Addresses.Files = dir
 	*files = instanceFiles{dir: dir, contentByPath: map[string]string{}}

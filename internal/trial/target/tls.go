@@ -38,14 +38,18 @@ func (l *Launcher) NewBoard(o wire.Options) *wire.Board {
 	return wire.New(o)
 }
 
-// provideTrustFiles returns where a process finds the authority's certificate. The container is nil for a local process.
-func (l *Launcher) provideTrustFiles(c *container) manifest.TrustFiles {
+// provideTrustFiles returns where a process finds the authority's certificate. The container and the image may be nil.
+func (l *Launcher) provideTrustFiles(c *container, image *imageProcess) manifest.TrustFiles {
 	if l.authority == nil {
 		return manifest.TrustFiles{}
 	}
 	dir := l.trustDir
 	if c != nil {
 		dir, c.trustFiles = containerTrustDir, instanceFiles{dir: containerTrustDir, contentByPath: l.authority.Files()}
+	}
+	if image != nil {
+		dir = containerTrustDir
+		image.addFiles(instanceFiles{dir: dir, contentByPath: l.authority.Files()})
 	}
 	return manifest.TrustFiles{CAFile: path.Join(dir, authority.PEMFile), TrustStore: path.Join(dir, authority.JavaStoreFile)}
 }

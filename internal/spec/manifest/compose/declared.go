@@ -31,6 +31,7 @@ type Declared struct {
 	Mounts map[string]string
 	// InactiveProfiles are the service's profiles, unless COMPOSE_PROFILES has one of them.
 	InactiveProfiles []string
+	Deployment       Deployment
 }
 
 // Build says how an image is built.
@@ -54,6 +55,7 @@ func (c *File) Declared(name string) Declared {
 	}
 	d.Env, _ = c.Environment(name)
 	d.Mounts, _ = c.mountsOf(s)
+	d.Deployment = c.deploymentOf(name)
 	d.Ports, d.PublishedByPort = tcpPortsOf(s)
 	return d
 }

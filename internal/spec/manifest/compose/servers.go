@@ -78,14 +78,7 @@ func findServers(file *File, dialect databases.Dialect, brokerKind string) []com
 		default:
 			continue
 		}
-		found.hostNames = []string{name, cmp.Or(s.ContainerName, name), cmp.Or(s.Hostname, name)}
-		for _, network := range s.Networks {
-			if network != nil {
-				found.hostNames = append(found.hostNames, network.Aliases...)
-			}
-		}
-		slices.Sort(found.hostNames)
-		found.hostNames = slices.Compact(found.hostNames)
+		found.hostNames = hostNamesOf(name, s)
 		list = append(list, found)
 	}
 	return list

@@ -1,0 +1,145 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/host/engine"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/host/rootfs"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// unpackedImage is an image whose files are in the user's cache.
+type unpackedImage struct {
+	engine.Image
+	folder *rootfs.Folder
+	// sourcesAsOf is a time at which the sources were those of the image.
+	sourcesAsOf time.Time
+}
+
+// imageStore holds what a session needs to run images as local processes.
+type imageStore struct {
+	mu           sync.Mutex
+	imageByName  map[string]*unpackedImage
+	volumesByDir map[string]*isolate.Volumes
+}
+
+// unpack builds or pulls the image of a process, and unpacks it unless the cache has it.
+func (c *Containers) unpack(ctx context.Context, target targets.Target, key string, config targets.Container) (*unpackedImage, error) {
+	if c == nil {
+		return nil, fmt.Errorf("run %s from an image: the job has no container engine", key)
+	}
+	begin := time.Now()
+	name, err := c.ensureImage(ctx, target, key, config)
+	if err != nil {
+		return nil, err
+	}
+	c.store.mu.Lock()
+	defer c.store.mu.Unlock()
+	if image := c.store.imageByName[name]; image != nil {
+		return image, nil
+	}
+	image, err := c.openImage(ctx, name)
+	if err != nil {
+		return nil, fmt.Errorf("run %s from an image: %w", key, err)
+	}
+	if image.sourcesAsOf = image.Created; config.Dockerfile != "" { // a build from the cache has an older time
+		image.sourcesAsOf = begin
+	}
+	c.store.imageByName[name] = image
+	return image, nil
+}
+
+func (c *Containers) openImage(ctx context.Context, name string) (*unpackedImage, error) {
+	e, err := c.connectToEngine(ctx)
+	if err != nil {
+		return nil, err
+	}
+	image := &unpackedImage{}
+	if image.Image, err = e.Inspect(ctx, name); err != nil {
+		return nil, err
+	}
+	if image.Architecture != "" && image.Architecture != runtime.GOARCH {
+		return nil, fmt.Errorf("%s is for %s, and this machine is %s: use an image for this machine, or leave out isolate", name, image.Architecture, runtime.GOARCH)
+	}
+	cache, err := rootfs.UserCache()
+	if err != nil {
+		return nil, err
+	}
+	cache.RemoveAfterCrash = e.RemoveFolderAfterCrash
+	image.folder, err = cache.Open(image.ID, func() (io.ReadCloser, error) {
+		e.Log().Info("unpacking an image", "image", name)
+		return e.Export(ctx, image.ID)
+	})
+	return image, err
+}
+
+// Close releases the unpacked images and the volumes. The engine is closed by its owner.
+func (c *Containers) Close() (err error) {
+	c.store.mu.Lock()
+	defer c.store.mu.Unlock()
+	for _, volumes := range c.store.volumesByDir {
+		err = errors.Join(err, volumes.Close())
+	}
+	for _, image := range c.store.imageByName {
+		err = errors.Join(err, image.folder.Close())
+	}
+	clear(c.store.volumesByDir)
+	clear(c.store.imageByName)
+	return err
+}
+
+// containersByKey returns the containers of the roles, the side services and the migrations, by their keys in the manifest.
+func (l *Launcher) containersByKey() map[string]targets.Container {
+	processes := map[string]targets.Process{"schema": manifest.MigrationOf(l.Target.Schema)}
+	for _, role := range l.TestedRoles() {
+		processes[role] = l.Target.Process(role)
+	}
+	for name, s := range l.Target.Services {
+		processes[manifest.ServiceKey(name)] = s.Process
+	}
+	for _, c := range manifest.ConsumersOf(l.Target.Manifest) {
+		if c.Database != nil {
+			processes[c.SchemaKey()] = manifest.MigrationOf(c.Database.Schema)
+		}
+	}
+	containers := map[string]targets.Container{}
+	for key, p := range processes {
+		if p.InContainer() {
+			containers[key] = p.Container
+		}
+	}
+	return containers
+}
+
+// openVolumes gives the job empty volumes, and closes those of the job that had its servers before.
+func (l *Launcher) openVolumes(ctx context.Context) (err error) {
+	if !l.Target.Isolate || len(l.containersByKey()) == 0 {
+		return nil
+	}
+	store, dir := &l.Containers.store, filepath.Join(l.ConfigFilesDir, "volumes")
+	store.mu.Lock()
+	defer store.mu.Unlock()
+	if earlier := store.volumesByDir[dir]; earlier != nil {
+		if err := earlier.Close(); err != nil {
+			return err
+		}
+		delete(store.volumesByDir, dir)
+	}
+	if l.volumes, err = isolate.OpenVolumes(ctx, l.SelfCommand, l.Guard, dir); err != nil {
+		return fmt.Errorf("prepare the volumes of the images: %w", err)
+	}
+	store.volumesByDir[dir] = l.volumes
+	return nil
+}
+
+// usesVolumes reports whether a process of this trial, or of the schema step, may have written to a volume.
+func (l *Launcher) usesVolumes() bool { return l.volumes != nil && l.volumes.IsInUse() }
