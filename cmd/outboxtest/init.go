@@ -39,6 +39,8 @@ type initCommand struct {
 	envAssignments                               []string
 	textsByPart                                  map[watch.Part]*[]string
 
+	images imageChoice
+
 	records       bool
 	recordOptions watch.RecordOptions
 	recorder      *watch.Recorder
@@ -86,7 +88,7 @@ see. docs/guides/init.md has the details.`,
     --setup "curl localhost:3000/login -d '{\"name\":\"ann\"}'" \
     --request "curl localhost:3000/orders -H 'Authorization: Bearer \$TOKEN' -d '{\"sku\":\"a\"}'"`,
 		Args: withUsageInArgsError(checkInitArgs),
-		RunE: a.withVerdictRecording(c.run),
+		RunE: a.withVerdictRecording(c.runUntilSettled),
 	}
 	c.serverFlags.addToCommand(cmd)
 	set := cmd.Flags()
@@ -100,6 +102,7 @@ see. docs/guides/init.md has the details.`,
 	set.BoolVar(&c.startsNothing, "no-trial", false, "start nothing, and write only what the flags say")
 	set.BoolVar(&c.skipsQuickRun, "no-quick", false, "stop when the manifest is written")
 	set.BoolVar(&c.skipsIsolation, "no-isolate", false, "give the service its addresses by variables, so that the manifest also works on macOS")
+	set.BoolVar(&c.images.isForced, imagesFlag, false, "run the service from the images of its compose file, or with --images=false never (default: if this machine lacks what the service needs)")
 	set.BoolVar(&c.offersTLS, "tls", false, "offer TLS from the first start, and not only once the service is seen to need it")
 	set.StringArrayVar(&c.envAssignments, "env", nil, "set the variable `NAME=VALUE` for the processes, or ROLE:NAME=VALUE for one of app, relay, schema and consumer; VALUE may contain templates, and the flag may be repeated")
 	for _, part := range initParts() {
@@ -144,6 +147,9 @@ func (c *initCommand) run(cmd *cobra.Command, _ []string) (verdict properties.Ve
 		c.terminal = dialogue.NewTerminal(c.app.stdin, c.app.stderr)
 	}
 	if err := c.setPartsFromFlags(cmd); err != nil {
+		return "", err
+	}
+	if err := c.chooseImages(ctx, o); err != nil {
 		return "", err
 	}
 	canStart, err := c.propose(ctx)
@@ -219,7 +225,7 @@ func (c *initCommand) askForMissing(ctx context.Context, parts ...watch.Part) er
 // watchAndTest watches the service and writes the manifest, however far it got. It then runs the quick plan.
 func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o harness.Options, path string) (properties.Verdict, error) {
 	found, err := c.watchService(ctx, session.Of(session.Handle(*s)), path)
-	if err != nil && c.records { // there is nothing to keep
+	if err != nil && (c.records || c.images.startsOver) { // there is nothing to keep
 		return "", addFlagNamesToManifestErrors(err)
 	}
 	target, writeErr := c.writeManifest(path)

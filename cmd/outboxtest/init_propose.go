@@ -21,7 +21,7 @@ func (c *initCommand) propose(ctx context.Context) (canStart bool, err error) {
 	if err := c.service.CheckComposeFiles(); err != nil {
 		return false, exit.BadInput("%v", err)
 	}
-	lines := c.service.Propose()
+	lines := append(c.service.Propose(), c.images.proposedServices...)
 	if err := c.askForMissing(ctx, watch.Start); err != nil {
 		return false, err
 	}

@@ -100,7 +100,7 @@ func (in *Init) setDatabase(ctx context.Context, kind databases.Kind, why string
 		in.Draft.Note(databaseKindKey, "%s", why)
 	}
 	if dialect := databases.Of(kind).Dialect; dialect != in.Folder.Dialect {
-		in.Folder, err = hints.ReadFor(ctx, in.dir, dialect)
+		in.Folder, err = hints.ReadAs(ctx, in.dir, dialect, in.Folder.Runtime)
 		clear(in.foundEnv)
 		in.renewProposals()
 	}

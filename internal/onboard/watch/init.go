@@ -36,6 +36,8 @@ type Init struct {
 	// Tell shows a line of progress. Ask asks the user for a part and calls [Init.Set], or does nothing if nobody can answer.
 	Tell func(label, text string)
 	Ask  func(context.Context, Part) error
+	// StartsOver reports whether the caller will begin again with the image that has what a start has lacked. It may be nil.
+	StartsOver func(Lack) bool
 
 	dir      string
 	isGiven  map[draft.Key]bool
@@ -217,6 +219,9 @@ func (in *Init) startAndRevise(ctx context.Context, start starter, revise revise
 			in.explainRefusedTLS(found)
 			in.Tell(LabelFailure, found.Failure.What)
 		}
+		if in.shouldStartOver(found) {
+			return nil, ErrStartOver
+		}
 		why := ""
 		if lacksDocument := found.Plan != nil && found.APIDocumentPath == ""; count < limit && !lacksDocument {
 			why, err = revise(ctx, found)
@@ -390,6 +395,7 @@ func (in *Init) Finish() (missing []draft.Key) {
 	in.applyEnv()
 	in.noteLeftOutMigrations()
 	in.listNotStarted()
+	in.listLeftOutServices()
 	d.Missing = map[draft.Key]string{}
 	mark := func(key draft.Key, isMissing bool, what string) {
 		if isMissing {

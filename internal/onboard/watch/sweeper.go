@@ -65,7 +65,7 @@ func (in *Init) applySweepers() {
 	}
 	m.App.Beside, m.Relay.Beside = nil, nil
 	for i, p := range in.sweepers {
-		c, env := manifest.Command{Run: p.Command, Dir: p.Dir}, map[string]variable{}
+		c, env := commandBeside(p), map[string]variable{}
 		settings := in.withGivenSettings(p.Settings)
 		in.addFromFiles(env, settings)
 		maps.Copy(env, in.givenEnvByKey[""])

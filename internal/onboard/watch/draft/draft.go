@@ -49,7 +49,7 @@ func (d *Draft) Render(fileName string) []byte {
 		"# Check the manifest:   outboxtest doctor " + quote(fileName),
 		"# Test the service:     outboxtest run " + quote(fileName),
 	}
-	for _, entry := range r.entries("", reflect.ValueOf(d.Manifest)) {
+	for _, entry := range r.entries("", reflect.ValueOf(withComposeKeys(d.Manifest))) {
 		lines = append(append(lines, ""), entry...)
 	}
 	if d.ProposedAlarm != "" {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
 )
 
 func (r *reader) scripts(dir string) map[string]string {
@@ -141,6 +142,14 @@ func (r *reader) findCommands() {
 }
 
 func (r *reader) proposeService(s service) {
+	if l := r.launchService(s); l != nil {
+		l.proposeImage()
+		l.noteIfUnfollowed()
+	}
+}
+
+// buildOf returns a build whose context is no valid path if the service's code is not in the folder.
+func (r *reader) buildOf(s service) compose.Build {
 	build := s.Build
 	// Several services may run an image that only one of them builds.
 	if i := slices.IndexFunc(r.services, func(other service) bool { return other.IsBuilt && other.Image == s.Image }); !s.IsBuilt && s.Image != "" && i >= 0 {
@@ -148,8 +157,18 @@ func (r *reader) proposeService(s service) {
 	} else if !s.IsBuilt && r.matches(`^(python|node|golang)$`, s.Image) {
 		build.Context = path.Dir(s.file)
 	}
+	return build
+}
+
+func (r *reader) sourceOf(s service) string {
+	return r.source(s.file, "services:", "\n  "+s.Name+":", " "+s.Name+":")
+}
+
+// launchService returns nil if the service's code is not in the folder.
+func (r *reader) launchService(s service) *launch {
+	build := r.buildOf(s)
 	if !fs.ValidPath(build.Context) {
-		return
+		return nil
 	}
 	image := r.readDockerfile(build.Dockerfile, build.Context, build.Target, build.Args)
 	if s.Entrypoint != nil {
@@ -165,15 +184,14 @@ func (r *reader) proposeService(s service) {
 	for _, target := range slices.Sorted(maps.Keys(s.Mounts)) {
 		image.copies = append(image.copies, copied{source: s.Mounts[target], target: target})
 	}
-	l := r.launchIn(build.Context, s.Name, r.source(s.file, "services:", "\n  "+s.Name+":", " "+s.Name+":"))
+	l := r.launchIn(build.Context, s.Name, r.sourceOf(s))
 	if len(s.Env)+len(s.EnvFiles)+len(l.origins) > 0 { // compose does not hand .env to a service
 		clear(l.settings)
 	}
 	l.enter(image, build.Dockerfile)
 	l.set(r.settingsOf(s)...)
 	l.deployedName, l.service, l.origins = s.Name, s.Declared, []Origin{s.origin}
-	l.proposeImage()
-	l.noteIfUnfollowed()
+	return l
 }
 
 func (l *launch) enter(image *stage, dockerfile string) {

@@ -16,6 +16,8 @@ type service struct {
 	compose.Declared
 	file, tag string
 	origin    Origin
+	// wholeImage has the registry and the tag.
+	wholeImage string
 }
 
 func (r *reader) readComposeFiles() {
@@ -60,6 +62,7 @@ func (r *reader) readComposeFile(file string) error {
 	plain, plainErr := compose.Read(r.absolute(file), compose.Refuse)
 	for _, name := range withExamples.ServiceNames() {
 		s := service{Declared: withExamples.Declared(name), file: file, origin: Origin{File: file, Service: name, IsExample: true}}
+		s.wholeImage = s.Image
 		if plainErr == nil {
 			env, err := plain.Environment(name)
 			if s.origin.IsExample = err != nil || lacksValues(env, s.Env); !s.origin.IsExample {

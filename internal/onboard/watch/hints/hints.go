@@ -45,6 +45,13 @@ type Folder struct {
 	Database Database
 	Dialect  databases.Dialect
 
+	Runtime Runtime
+	// HasOwnImages means that [FromImages] would propose something. Only that runtime has SideServices.
+	HasOwnImages bool
+	SideServices []SideService
+	// DatabaseImage is the whole name of the compose file's image of PostgreSQL, or "".
+	DatabaseImage string
+
 	databaseServers    []DatabaseServer
 	goMainByImportPath map[string][]goMain
 }
@@ -67,10 +74,10 @@ type Schema struct {
 }
 
 // Read returns the hints of the folder with this absolute path. It passes over a file that it cannot read or understand.
-func Read(ctx context.Context, dir string) (Folder, error) { return ReadFor(ctx, dir, "") }
+func Read(ctx context.Context, dir string) (Folder, error) { return ReadAs(ctx, dir, "", OnHost) }
 
-// ReadFor is like [Read], for a database of the given dialect. If that is empty, the files choose it.
-func ReadFor(ctx context.Context, dir string, dialect databases.Dialect) (Folder, error) {
+// ReadAs is like [Read], for the given runtime and a database of the given dialect. If that is empty, the files choose it.
+func ReadAs(ctx context.Context, dir string, dialect databases.Dialect, runtime Runtime) (Folder, error) {
 	folder := manifest.Folder(dir)
 	r, entries := &reader{Folder: Folder{NamesByOrigin: map[Origin][]string{}}, root: dir, folder: folder, settingsByFile: map[string][]Setting{}, textByName: map[string]string{}, patterns: patterns{}}, 0
 	// The walk takes one level after the other, so that a large subfolder cannot hide the files at the top.
@@ -96,9 +103,11 @@ func ReadFor(ctx context.Context, dir string, dialect databases.Dialect) (Folder
 	r.findServerFiles()
 	r.findDatabaseServers()
 	r.findCommands()
+	r.useRuntime(runtime)
 	r.findGoImportPaths()
 	r.findSchemaFiles()
 	r.findMigrationCommands()
+	r.moveMigrationsIntoImage()
 	r.findOtherSQLFiles()
 	r.findRequestSources()
 	return r.Folder, ctx.Err()

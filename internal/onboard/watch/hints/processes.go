@@ -31,6 +31,8 @@ type Proposal struct {
 	Migration *Schema
 	// IsDeployed means that a compose file, a Procfile or a Dockerfile runs the process.
 	IsDeployed bool
+	// InImage is nil unless the process runs [FromImages]. It has the command and the directory in the image.
+	InImage *manifest.Command
 
 	name, home string
 	written    []string // the command as its file has it
@@ -95,7 +97,7 @@ func (p patterns) subject(command []string) string {
 }
 
 func (r *reader) listFor(p Proposal) *[]Proposal {
-	for _, text := range []string{p.name, r.subject(p.Command)} {
+	for _, text := range []string{p.name, r.subject(p.ownCommand())} {
 		switch {
 		case r.matches(webServer+`|(^|[/_-])(api|web|server|app)$`, text):
 			return &r.Starts
@@ -192,7 +194,7 @@ func (r *reader) rankStarts() {
 	}
 	score := func(p Proposal) (n int) {
 		// All services of one image have its port, so that says least.
-		takesRequests := p.PublishedPort != 0 || r.matches(webServer, r.subject(p.Command))
+		takesRequests := p.PublishedPort != 0 || r.matches(webServer, r.subject(p.ownCommand()))
 		for _, isMet := range []bool{
 			hasOutbox[p.home], !r.matches(`report|notif|analytic|query`, p.name), p.IsDeployed, p.InactiveProfiles == nil, r.matches(`order|producer`, p.name),
 			r.matches(`(^|[_-])(api|app|web|server|backend)($|[_-])`, path.Base(p.name)), takesRequests, p.Port != 0,
@@ -228,7 +230,7 @@ func (f Folder) RelaysOf(app Proposal) (relays []Proposal, isClear bool) {
 	p := patterns{}
 	var certain, inactive, near, others []Proposal
 	for _, relay := range f.Relays {
-		isNamed := p.matches(clearRelayName, relay.name) || p.matches(clearRelayName, p.subject(relay.Command))
+		isNamed := p.matches(clearRelayName, relay.name) || p.matches(clearRelayName, p.subject(relay.ownCommand()))
 		switch isNear := relay.home == app.home; {
 		case !mayShareDatabase(app.Settings, relay.Settings):
 		case isNamed && isNear && relay.RunsWith(app):
