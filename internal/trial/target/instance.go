@@ -151,7 +151,11 @@ func (in *Instance) launchProcess(argv []string) (Process, *readinessProbe, erro
 }
 
 // FreezeCommand puts the flags that each start would add into Spec, so that the caller can wrap the command before the first start.
-func (in *Instance) FreezeCommand() { in.Spec.Argv, in.java = in.java.Quicken(in.Spec.Argv), nil }
+func (in *Instance) FreezeCommand() {
+	if in.Spec.Argv, in.java = in.java.Quicken(in.Spec.Argv), nil; in.image != nil { // the wrapper runs outside the image
+		in.Spec, in.besideScript = withBeside(in.Spec, in.besideScript), ""
+	}
+}
 
 // prepareStart writes the instance's files and frees its port. It returns the process spec and the readiness probe
 // for this start.
