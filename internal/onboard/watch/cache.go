@@ -68,7 +68,7 @@ func (in *Init) certainKind() brokers.Kind {
 func (in *Init) refusedCache(attempts []isolate.Attempt) (isolate.Attempt, bool) {
 	for _, a := range attempts {
 		isNew := a.LedTo == "" && brokers.Kind(a.Protocol) != in.destination().Kind && in.Draft.Manifest.Services[sideServiceName(a)].Start == nil
-		if isNew && sideServiceCommand(a) != nil {
+		if isNew && in.sideServiceCommand(a) != nil {
 			return a, true
 		}
 	}
@@ -97,22 +97,22 @@ func (in *Init) placeCaches() {
 		if m.Services == nil {
 			m.Services = map[string]manifest.Service{}
 		}
-		m.Services[sideServiceName(a)] = manifest.Service{Process: manifest.Process{Start: sideServiceCommand(a)}, Replaces: []int{a.Port}}
+		m.Services[sideServiceName(a)] = manifest.Service{Process: manifest.Process{Start: in.sideServiceCommand(a)}, Replaces: []int{a.Port}}
 		in.Draft.Note(Service.Key(), "%s", describeSideService(a))
 	}
 }
 
 func sideServiceName(a isolate.Attempt) string { return fmt.Sprint("port", a.Port) }
 
-// sideServiceCommand returns nil unless this machine has a program that can serve the connection.
-func sideServiceCommand(a isolate.Attempt) []string {
+// sideServiceCommand returns nil unless this machine has a program or an image that can serve the connection.
+func (in *Init) sideServiceCommand(a isolate.Attempt) []string {
 	for _, command := range brokers.Of(a.Protocol).Hints.SideServices {
 		words := strings.Fields(command)
 		if _, err := exec.LookPath(words[0]); err == nil {
 			return words
 		}
 	}
-	return nil
+	return in.Folder.CacheCommandByKind[brokers.Kind(a.Protocol)]
 }
 
 func describeSideService(a isolate.Attempt) string {

@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
 )
 
 // This file decides whether the service runs from the images of its compose file.
@@ -111,9 +112,19 @@ func (in *Init) hasGivenServiceAt(port int) bool {
 
 // listLeftOutServices adds to what [Init.listNotStarted] writes.
 func (in *Init) listLeftOutServices() {
+	m := &in.Draft.Manifest
+	for _, s := range in.Folder.Schemas {
+		isOfConsumer := func(c manifest.ConsumerProgram) bool {
+			return c.Database != nil && slices.Equal(c.Database.Schema.Run, s.Schema.Run)
+		}
+		isRun := slices.Equal(m.Schema.Run, s.Schema.Run) || slices.ContainsFunc(manifest.ConsumersOf(*m), isOfConsumer)
+		if run, isService := compose.ParseRun(s.Schema.Run); isService && len(run.Arguments) == 0 && !isRun {
+			m.NotStarted[run.Service] = s.Source + ": it seems to be a migration, and the schema comes from elsewhere"
+		}
+	}
 	for _, s := range in.Folder.SideServices {
 		if s.WhyLeftOut != "" && !in.hasGivenServiceAt(s.Port) {
-			in.Draft.Manifest.NotStarted[s.Name] = s.Source + ": " + s.WhyLeftOut
+			m.NotStarted[s.Name] = s.Source + ": " + s.WhyLeftOut
 		}
 	}
 }

@@ -153,7 +153,13 @@ func (in *Init) fitToApp() {
 	}
 }
 
-func (in *Init) appPort() int { return cmp.Or(in.port, in.app().Port) }
+func (in *Init) appPort() int {
+	app := in.app()
+	if app.InImage != nil && in.port == app.PublishedPort { // the image listens behind that port
+		return app.Port
+	}
+	return cmp.Or(in.port, app.Port)
+}
 
 func (in *Init) app() hints.Proposal {
 	p, _ := in.processOf(manifest.RoleApp)

@@ -180,7 +180,7 @@ func (in *Init) moveBrokerAside(attempts []isolate.Attempt) bool {
 	case len(uses) == 0:
 	case brokerPattern.MatchString(string((&draft.Draft{Manifest: *m}).Render(""))): // that variable would lead to the receiver
 		return false
-	case in.destination().MayBeCache && sideServiceCommand(uses[0]) != nil:
+	case in.destination().MayBeCache && in.sideServiceCommand(uses[0]) != nil:
 		for _, a := range uses {
 			if !slices.ContainsFunc(in.caches, func(known isolate.Attempt) bool { return known.Port == a.Port }) {
 				in.caches = append(in.caches, a)

@@ -15,6 +15,7 @@ import (
 
 // fillRolesFromComposeFiles fills each role that names a compose service with the settings of that service.
 func fillRolesFromComposeFiles(t *Target, f *problemList) {
+	fillServicesFromComposeFiles(t, f) // a role's variables depend on their images
 	fillRoleFromComposeFile(t, RoleApp, &t.App.Process, f)
 	fillMigrationFromComposeFile(t, "schema", &t.Schema, f)
 	ChangeConsumers(&t.Manifest, func(key string, c *Consumer) {
@@ -23,7 +24,6 @@ func fillRolesFromComposeFiles(t *Target, f *problemList) {
 		}
 	})
 	fillRoleFromComposeFile(t, RoleRelay, &t.Relay.Process, f)
-	fillServicesFromComposeFiles(t, f)
 }
 
 func fillRoleFromComposeFile(t *Target, role string, p *Process, f *problemList) {
@@ -58,7 +58,7 @@ func fillProcessFromComposeFile(t *Target, role string, p *Process, needsPort bo
 		f.add(role+".service", "%s has no service %q; %s", p.Compose, p.Service, yamlfile.SuggestName(p.Service, file.ServiceNames()))
 		return false
 	}
-	s, err := t.composeService(file, p.Service)
+	s, err := t.composeService(file, role, p.Service)
 	if err != nil {
 		f.add(key, "%s", compose.Describe(err, t.Dir))
 	}
@@ -76,13 +76,18 @@ func fillProcessFromComposeFile(t *Target, role string, p *Process, needsPort bo
 	return !f.hasProblem(role)
 }
 
-func (m Manifest) composeService(file *compose.File, name string) (compose.Service, error) {
+func (m Manifest) composeService(file *compose.File, role, name string) (compose.Service, error) {
 	if !m.Isolate {
-		return file.Service(name, databases.Of(m.Database.Kind).Dialect, m.Broker.Kind)
+		s, err := file.Service(name, databases.Of(m.Database.Kind).Dialect, m.Broker.Kind)
+		s.Deployment = compose.Deployment{} // the engine runs each container by itself
+		return s, err
 	}
 	s, err := file.IsolatedService(name, m.Broker.Kind)
+	if strings.HasPrefix(role, ServiceKey("")) || m.hasRedisImage() {
+		return s, err
+	}
 	for variable, value := range s.Env {
-		s.Env[variable] = settingsUser{isIsolated: !m.hasRedisImage()}.forTrial(variable, value)
+		s.Env[variable] = settingsUser{isIsolated: true}.forTrial(variable, value)
 	}
 	return s, err
 }

@@ -15,7 +15,7 @@ func RunsFromImage(m Manifest, p Process) bool { return m.Isolate && p.InContain
 // RunsInEngine reports whether the container engine runs a process.
 func RunsInEngine(m Manifest, p Process) bool { return !m.Isolate && p.InContainer() }
 
-// DeploymentOf returns the zero value unless the container comes from a compose file.
+// DeploymentOf returns the zero value unless the container comes from a compose file, and runs in isolation.
 func DeploymentOf(c Container) compose.Deployment { return c.deployment }
 
 // MigrationOf returns the migration command as a process.
@@ -46,14 +46,13 @@ func fillMigrationFromComposeFile(t *Target, key string, s *Schema, f *problemLi
 // awaitedServices returns the side services on which a service depends in its compose file.
 func (m Manifest) awaitedServices(s Service) []string {
 	return slices.DeleteFunc(m.ServiceNames(), func(other string) bool {
-		return !m.Isolate || !slices.Contains(s.deployment.DependsOn, m.Services[other].ComposeName)
+		return !slices.Contains(s.deployment.DependsOn, m.Services[other].ComposeName)
 	})
 }
 
 // hasRedisImage reports whether a side service may be the user's own Redis, which may ask for its password.
 func (m Manifest) hasRedisImage() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(m.Services)), func(s Service) bool {
-		names := s.Image + " " + s.Service + " " + s.ComposeName
-		return s.InContainer() && (strings.Contains(names, "redis") || strings.Contains(names, "valkey"))
+		return strings.Contains(s.Image, "redis") || strings.Contains(s.Image, "valkey")
 	})
 }

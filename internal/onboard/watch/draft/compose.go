@@ -1,6 +1,7 @@
 package draft
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -23,6 +24,11 @@ func withComposeKeys(m manifest.Manifest) manifest.Manifest {
 	convert(&m.App.Process)
 	convert(&m.Relay.Process)
 	convertSchema(&m.Schema)
+	m.Services = maps.Clone(m.Services)
+	for name, s := range m.Services {
+		convert(&s.Process)
+		m.Services[name] = s
+	}
 	manifest.ChangeConsumers(&m, func(_ string, c *manifest.Consumer) {
 		if convert(&c.Process); c.Database != nil {
 			c.Database = new(*c.Database)

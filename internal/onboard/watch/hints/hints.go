@@ -46,9 +46,11 @@ type Folder struct {
 	Dialect  databases.Dialect
 
 	Runtime Runtime
-	// HasOwnImages means that [FromImages] would propose something. Only that runtime has SideServices.
-	HasOwnImages bool
-	SideServices []SideService
+	// HasOwnImages means that [FromImages] would propose something. Only that runtime has SideServices, and commands that
+	// start the compose file's caches.
+	HasOwnImages       bool
+	SideServices       []SideService
+	CacheCommandByKind map[brokers.Kind][]string
 	// DatabaseImage is the whole name of the compose file's image of PostgreSQL, or "".
 	DatabaseImage string
 

@@ -67,6 +67,7 @@ func (r *reader) proposeImages(services []service) {
 		}
 	}
 	r.rankStarts()
+	r.findCaches(services)
 	r.findSideServices(services, slices.Collect(maps.Keys(migrationByName)))
 }
 

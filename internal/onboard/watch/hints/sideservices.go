@@ -30,6 +30,15 @@ func isReplacedServer(image string) bool {
 	return isBroker || compose.DatabaseOfImage(image) != ""
 }
 
+func (r *reader) findCaches(services []service) {
+	r.CacheCommandByKind = map[brokers.Kind][]string{}
+	for _, s := range slices.Backward(services) {
+		if d, isCache := brokers.Find(func(d brokers.Descriptor) bool { return d.MayBeCache && slices.Contains(d.Compose.Images, s.Image) }); isCache {
+			r.CacheCommandByKind[d.Kind] = s.run().Words()
+		}
+	}
+}
+
 // findSideServices follows the host names in the variables, because depends_on often lists what a service only reports to.
 func (r *reader) findSideServices(services []service, migrations []string) {
 	var users, candidates []service
@@ -46,7 +55,8 @@ func (r *reader) findSideServices(services []service, migrations []string) {
 		user := users[i]
 		candidates = slices.DeleteFunc(candidates, func(s service) bool {
 			port, isUsed := r.portUsedBy(user, s)
-			if preparesUser := s.Deployment.MustComplete && slices.Contains(s.Deployment.DependsOn, user.Name); !isUsed && (!preparesUser || r.isOwn(user)) {
+			preparesUser := s.Deployment.MustComplete && slices.Contains(s.Deployment.DependsOn, user.Name) && !r.isOwn(user)
+			if !isUsed && !preparesUser {
 				return false
 			}
 			side := r.sideServiceFor(s, port, services)
