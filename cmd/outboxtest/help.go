@@ -28,7 +28,7 @@ func ownFlagGroups(command string) []flagGroup {
 	return map[string][]flagGroup{
 		"init": {
 			usual("start request schema record yes"),
-			newFlagGroup("Processes and settings", "relay consumer service ready env env-file tls no-isolate"),
+			newFlagGroup("Processes and settings", "relay consumer service ready env env-file tls no-isolate images"),
 			newFlagGroup("Requests", "setup requests order record-port"),
 			newFlagGroup("In place of what init would see", "broker-kind topic committed pending event-order event-id"),
 			newFlagGroup("The manifest", "force update file name no-quick no-trial"),

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -27,6 +28,9 @@ const cachedRepository = "outboxtest-cache"
 //
 // Compose builds the image if it is installed, because only its builder knows all of a Dockerfile's syntax and has the user's cache.
 func (e *Engine) BuildWithCache(ctx context.Context, d Dockerfile) (image string, err error) {
+	if d.Dir, err = filepath.Abs(d.Dir); err != nil {
+		return "", fmt.Errorf("find the folder of a build: %w", err)
+	}
 	tag := fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", d.Dir, d.File, d.Stage, d.Args)))
 	image = cachedRepository + ":" + tag
 	e.options.Log.Info("building an image", "folder", d.Dir)

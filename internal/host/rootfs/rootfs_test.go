@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// archiveOf gives each file its own name as its content, unless Linkname has another.
+// archiveOf makes a file's content of its name and its Linkname.
 func archiveOf(headers ...tar.Header) io.ReadCloser {
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
@@ -83,13 +83,13 @@ func TestFilesKeepWhatProgramsNeed(t *testing.T) {
 		tar.Header{Typeflag: tar.TypeReg, Name: "usr/bin/sudo", Mode: 0o4755, ModTime: written},
 		tar.Header{Typeflag: tar.TypeLink, Name: "usr/bin/twin", Linkname: "usr/bin/sudo"},
 		tar.Header{Typeflag: tar.TypeSymlink, Name: "bin", Linkname: "/usr/bin"},
-		tar.Header{Typeflag: tar.TypeDir, Name: "tmp/", Mode: 0o1555},
+		tar.Header{Typeflag: tar.TypeDir, Name: "tmp/", Mode: 0o1555, ModTime: written},
 		tar.Header{Typeflag: tar.TypeChar, Name: "console", Mode: 0o666},
 	), dir, false); err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]fs.FileMode{"usr/bin/twin": 0o755, "tmp": fs.ModeDir | fs.ModeSticky | 0o755} {
-		if info, err := os.Lstat(filepath.Join(dir, name)); err != nil || info.Mode() != want || !info.IsDir() && !info.ModTime().Equal(written) {
+		if info, err := os.Lstat(filepath.Join(dir, name)); err != nil || info.Mode() != want || !info.ModTime().Equal(written) {
 			t.Errorf("%s is %v, %v", name, info, err)
 		}
 	}

@@ -37,7 +37,8 @@ var (
 
 // CanUseImages reports whether a compose file builds the service, and the user has given no command for it.
 func (in *Init) CanUseImages() bool {
-	return in.Folder.HasOwnImages && in.Folder.Runtime == hints.OnHost && !in.isGiven[Start.Key()] && len(in.Draft.Manifest.App.SQL) == 0
+	isAppGiven := in.isGiven[Start.Key()] || len(in.Draft.Manifest.App.SQL) > 0
+	return in.Folder.HasOwnImages && in.Folder.Runtime == hints.OnHost && !isAppGiven
 }
 
 // WhatHostLacks returns "" unless the files show that the service cannot run on this machine.

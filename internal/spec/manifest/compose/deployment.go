@@ -40,7 +40,8 @@ func (c *File) deploymentOf(name string) Deployment {
 		d.MustComplete = d.MustComplete || other.DependsOn[name].Condition == types.ServiceConditionCompletedSuccessfully
 	}
 	// Such a job often runs beside the services that need its result.
-	d.MustComplete = d.MustComplete || len(s.Ports)+len(s.Expose) == 0 && len(s.DependsOn) > 0 && setupJobPattern.MatchString(name)
+	isSetupJob := len(s.Ports)+len(s.Expose) == 0 && len(s.DependsOn) > 0 && setupJobPattern.MatchString(name)
+	d.MustComplete = d.MustComplete || isSetupJob
 	if check := s.HealthCheck; check != nil && check.Disable {
 		d.HealthCheck = []string{"NONE"}
 	} else if check != nil {
