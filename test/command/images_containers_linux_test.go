@@ -199,18 +199,20 @@ func TestContainerImagesLeaveNothingAfterAKill(t *testing.T) {
 // BenchmarkContainerImagesAgainstHost sweeps one service in both ways, in turns, after its image has been unpacked.
 func BenchmarkContainerImagesAgainstHost(b *testing.B) {
 	p := newShop(b)
+	const commit = "    db.run(\"COMMIT\")\n" // the tutorial's fix, because the proof of a bug mostly waits
+	p.write("relay.py", strings.NewReplacer(commit, "", "    return len(rows)", commit+"    return len(rows)").Replace(textOf(b, shopExample+"/relay.py")))
 	p.env = append(p.env, "PATH=/usr/bin:"+os.Getenv("PATH")) // a version manager's wrapper would slow down each start on the host
 	for _, way := range []string{"true", "false"} {
 		p.expect(statusPass, []string{"init", "--yes", "--no-quick", "--images=" + way, "--file", "outbox-" + way + ".yaml", "--request", shopRequest})
 	}
 	timeByWay := map[string]time.Duration{}
 	for b.Loop() {
-		for _, way := range []string{"true", "false", "false", "true"} {
+		for _, way := range []string{"true", "false"} {
 			begin := time.Now()
-			p.expect(statusViolated, []string{"run", "outbox-" + way + ".yaml", "--quick", "--jobs", "2"})
+			p.expect(statusPass, []string{"run", "outbox-" + way + ".yaml", "--quick", "--jobs", "2"})
 			timeByWay[way] += time.Since(begin)
 		}
 	}
-	b.ReportMetric(timeByWay["false"].Seconds()/float64(2*b.N), "host-s/run")
+	b.ReportMetric(timeByWay["false"].Seconds()/float64(b.N), "host-s/run")
 	b.ReportMetric(float64(timeByWay["true"])/float64(timeByWay["false"]), "images/host")
 }

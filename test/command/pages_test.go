@@ -64,7 +64,7 @@ func commandsOf(t *testing.T, page string) (lines []string) {
 	return lines
 }
 
-func textOf(t *testing.T, path string) string {
+func textOf(t testing.TB, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	if err != nil {
