@@ -84,7 +84,7 @@ func (r *reader) readPostgresImage(s service, server *DatabaseServer) {
 		server.Superuser = user
 	}
 	if !strings.HasPrefix(s.Image, "postgres") {
-		server.WhyLeftOut["the image "+s.Image] = "a local server has only the extensions that are installed on this machine"
+		server.WhyLeftOut["the image "+s.Image] = "without --database-image, the server has only the extensions that are installed on this machine"
 	}
 	if r.matches(`locale|lc-|encoding|-E`, s.Env["POSTGRES_INITDB_ARGS"]) {
 		server.WhyLeftOut["POSTGRES_INITDB_ARGS"] = "a trial's database has the encoding UTF8 and the locale C"
