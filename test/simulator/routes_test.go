@@ -125,7 +125,7 @@ func (s Service) judgeRoutes(ctx context.Context, dir string) (reached []string,
 
 func TestSimulatedRoutesGetNoWrongVerdict(t *testing.T) {
 	dir, isReached := t.TempDir(), map[string]bool{}
-	setDrawCount(t, *outboxCount/10)
+	setDrawCount(t, *outboxCount/3)
 	rapid.Check(t, func(rt *rapid.T) {
 		s := DrawService(rt)
 		reached, err := s.judgeRoutes(t.Context(), dir)

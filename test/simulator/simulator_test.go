@@ -14,7 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-var outboxCount = flag.Int("outboxes", 300, "how many outboxes the simulator draws; it draws a tenth as many services with routes")
+var outboxCount = flag.Int("outboxes", 300, "how many outboxes the simulator draws; it draws a third as many services with routes")
 
 func TestMain(m *testing.M) {
 	harness.Child()

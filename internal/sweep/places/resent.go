@@ -57,7 +57,9 @@ func stepsOfResent(v *history.View, bug history.ResentBug) (effect *history.Exch
 	case bug.IsMissing():
 		first := all[:at].First(isRecord)
 		if bug.Kind == history.ServedWithoutWork { // a job may have marked what the request has stored
-			first = cmp.Or(all[:at].Last(func(x *history.Exchange) bool { return isRecord(x) && x.EndOfTransaction() != effect.EndOfTransaction() }), first)
+			first = cmp.Or(all[:at].Last(func(x *history.Exchange) bool {
+				return isRecord(x) && x.EndOfTransaction() != effect.EndOfTransaction()
+			}), first)
 		}
 		steps = history.Exchanges{first, effect}
 	case bug.Kind == history.AppliedInRace:
@@ -76,7 +78,9 @@ func indexOfEffect(all history.Exchanges, effect manifest.Effect) int {
 	writes := lists.Keep(all, func(x *history.Exchange) bool {
 		return x.Writes() && slices.ContainsFunc(x.SentLabel().Words(), func(word string) bool { return history.NamesTable(effect.Table, word) })
 	})
-	ofKind := lists.Keep(writes, func(x *history.Exchange) bool { return (x.Kind == label.KindInsert) == (effect.Verb == manifest.Insert) })
+	ofKind := lists.Keep(writes, func(x *history.Exchange) bool {
+		return (x.Kind == label.KindInsert) == (effect.Verb == manifest.Insert)
+	})
 	if writes = append(ofKind, writes...); len(writes) == 0 {
 		return -1
 	}

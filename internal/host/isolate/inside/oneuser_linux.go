@@ -7,27 +7,29 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// userChangesByArchitecture has the kernel's name of each architecture, and the numbers of its system calls that change a file's owner or
+// userChanges returns the kernel's name of this architecture, and the numbers of its system calls that change a file's owner or
 // a process's user: chown, setuid, setgid, setgroups and their relatives.
-var userChangesByArchitecture = map[string]struct {
-	name  uint32
-	calls []uint32
-}{
-	"amd64": {unix.AUDIT_ARCH_X86_64, []uint32{92, 93, 94, 105, 106, 113, 114, 116, 117, 119, 260}},
-	"arm64": {unix.AUDIT_ARCH_AARCH64, []uint32{54, 55, 143, 144, 145, 146, 147, 149, 159}},
+func userChanges() (architecture uint32, calls []uint32) {
+	switch runtime.GOARCH {
+	case "amd64":
+		return unix.AUDIT_ARCH_X86_64, []uint32{92, 93, 94, 105, 106, 113, 114, 116, 117, 119, 260}
+	case "arm64":
+		return unix.AUDIT_ARCH_AARCH64, []uint32{54, 55, 143, 144, 145, 146, 147, 149, 159}
+	}
+	return 0, nil
 }
 
 // ignoreUserChanges makes those calls succeed without an effect, for this thread and the programs that it starts. An ordinary user's
 // namespace has only one user, and an entrypoint that hands its files to another one and becomes that user would fail.
 func ignoreUserChanges() error {
-	architecture, isKnown := userChangesByArchitecture[runtime.GOARCH]
-	if !isKnown {
+	architecture, calls := userChanges()
+	if len(calls) == 0 {
 		return nil
 	}
 	const load, jumpIfEqual, offsetOfCall, offsetOfArchitecture = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, 0, 4
-	count := len(architecture.calls)
-	filter := []unix.SockFilter{{Code: load, K: offsetOfArchitecture}, {Code: jumpIfEqual, K: architecture.name, Jf: uint8(count + 1)}, {Code: load, K: offsetOfCall}}
-	for i, call := range architecture.calls {
+	count := len(calls)
+	filter := []unix.SockFilter{{Code: load, K: offsetOfArchitecture}, {Code: jumpIfEqual, K: architecture, Jf: uint8(count + 1)}, {Code: load, K: offsetOfCall}}
+	for i, call := range calls {
 		filter = append(filter, unix.SockFilter{Code: jumpIfEqual, K: call, Jt: uint8(count - i)})
 	}
 	const succeed = unix.SECCOMP_RET_ERRNO // with the error number 0
