@@ -49,12 +49,18 @@ func (r *parsedRun) appExchangesOf(token string, step int) (list history.Exchang
 	if answer := v.Answer(token); answer != nil {
 		lastSeq = answer.Seq
 	}
+	mayBeOnAnyConn := false
 	for _, tx := range v.TransactionsOf(token) {
-		isOwnConn[tx.CommittedBy.Conn], lastSeq = true, max(lastSeq, tx.CommittedBy.First.Seq)
+		if by := tx.CommittedBy; by.First == nil {
+			mayBeOnAnyConn = true
+		} else {
+			isOwnConn[by.Conn], lastSeq = true, max(lastSeq, by.First.Seq)
+		}
 	}
 	for _, e := range r.exchanges {
 		isDuringCall := e.First.Seq <= lastSeq
-		isOwn := isOwnConn[e.Conn] && isDuringCall && e.IsWork() || e.IsPublish() && e.HasOrder(token) && (isDuringCall || r.publisherRole != faults.App)
+		isOnOwnConn := isOwnConn[e.Conn] || mayBeOnAnyConn && e.Server() == faults.Postgres
+		isOwn := isOnOwnConn && isDuringCall && e.IsWork() || e.IsPublish() && e.HasOrder(token) && (isDuringCall || r.publisherRole != faults.App)
 		isOfStep := e.IsOf(faults.App) && r.stepOf(e) == step
 		if isOwn && isOfStep && !isSessionSetup(e) {
 			list = append(list, e)

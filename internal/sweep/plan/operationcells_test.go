@@ -52,3 +52,21 @@ func TestEachHandlerHasItsOwnStepsAndTheRelayIsShared(t *testing.T) {
 		}
 	}
 }
+
+func TestACommitThatMatchesNoExchangeLeavesTheRequestItsCells(t *testing.T) {
+	for name, committedAt := range map[string]time.Duration{"during its exchange": 4500 * time.Microsecond, "after its reply": 5500 * time.Microsecond} {
+		h := newTape("app")
+		h.add(history.Event{Kind: history.KindCall, Call: &history.Call{Op: history.OpPlace, Order: "o1"}})
+		h.exchange("app.0/postgres", 1, 1, "insert orders", 1, "", true)
+		h.exchange("app.0/postgres", 1, 2, "commit", 1, history.EndedCommit, false)
+		h.add(history.Event{Kind: history.KindAnswer, Answer: &history.Answer{Order: "o1"}})
+		commit := history.Commit{At: committedAt, Call: "o1", Rows: []history.Changed{{Table: "orders", Kind: history.ChangeInsert, Orders: []string{"o1"}}}}
+		h.add(history.Event{Kind: history.KindLedger, Ledger: &history.Ledger{Name: history.LedgerCommits, Final: true, Commits: []history.Commit{commit}}})
+		for i := range h.events {
+			h.events[i].At = time.Duration(i) * time.Millisecond
+		}
+		if got := parseRecording(h.recording()).appExchangesOf("o1", 0); len(got) != 2 {
+			t.Errorf("a commit %s leaves %d exchanges, want the insert and the commit", name, len(got))
+		}
+	}
+}

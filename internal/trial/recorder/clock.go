@@ -24,6 +24,12 @@ func (r *Recorder) Now() time.Time {
 	return r.clock.realNow().Add(time.Duration(r.clock.skipped.Load()))
 }
 
+// readClocks needs the mutex.
+func (r *Recorder) readClocks() clockReading {
+	now := r.Now()
+	return clockReading{now.Add(r.clock.uncounted).Round(0), now.Sub(r.StartTime)}
+}
+
 // Skip calls advance, which moves the target's clock, and records that step. No other event comes between the two.
 func (r *Recorder) Skip(step history.ClockSkip, advance func(time.Duration)) {
 	r.mu.Lock()

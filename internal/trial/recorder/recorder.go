@@ -132,9 +132,7 @@ func (r *Recorder) append(e properties.Event) {
 		r.reachedLimit = cmp.Or(r.reachedLimit, limit)
 		return
 	}
-	now := r.Now()
-	e.Seq, e.At = len(r.events)+1, now.Sub(r.StartTime)
-	r.wallClock.sampleIfDrifted(now.Add(r.clock.uncounted), e.At)
+	e.Seq, e.At = len(r.events)+1, r.wallClock.read(r.readClocks)
 	r.events = append(r.events, e)
 	r.throttle.charge(e.At, limit-len(r.events))
 }

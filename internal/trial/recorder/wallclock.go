@@ -15,13 +15,31 @@ type clockReading struct {
 	sinceTrialStart time.Duration
 }
 
-// sampleIfDrifted stores the current values of the wall clock and the history's clock. It does so only if the two
-// clocks have drifted apart since their values were last stored.
-func (c *wallClock) sampleIfDrifted(now time.Time, at time.Duration) {
-	const maxDrift = 50 * time.Microsecond
-	if wall := now.Round(0); len(*c) == 0 || ((*c)[len(*c)-1].historyTime(wall)-at).Abs() > maxDrift {
-		*c = append(*c, clockReading{wall, at})
+// read returns the history's time, and stores the values of both clocks if they have drifted apart.
+//
+// A reading takes the two clocks one after the other. A thread that is descheduled between them sees a drift of milliseconds that
+// is not there, so a drift counts only when two readings in a row agree.
+func (c *wallClock) read(readClocks func() clockReading) time.Duration {
+	const maxReadings = 5
+	r := readClocks()
+	if len(*c) > 0 && r.agreesWith((*c)[len(*c)-1]) {
+		return r.sinceTrialStart
 	}
+	for range maxReadings {
+		earlier := r
+		if r = readClocks(); r.agreesWith(earlier) {
+			break
+		}
+	}
+	if len(*c) == 0 || !r.agreesWith((*c)[len(*c)-1]) {
+		*c = append(*c, r)
+	}
+	return r.sinceTrialStart
+}
+
+func (r clockReading) agreesWith(other clockReading) bool {
+	const maxDrift = 50 * time.Microsecond
+	return (other.historyTime(r.wallTime) - r.sinceTrialStart).Abs() <= maxDrift
 }
 
 func (r clockReading) historyTime(wall time.Time) time.Duration {
