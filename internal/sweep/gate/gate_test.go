@@ -26,11 +26,14 @@ var (
 
 var stepsOverLease = has(history.Event{Clock: &history.ClockSkip{By: time.Minute, MayEndLease: true}})
 
-// movesTimeAfter gives a history in which a probe ends the relay's lease after a fault and these events.
-func movesTimeAfter(events ...history.Event) (list traits) {
-	fired := history.Event{Fault: &history.Fault{What: history.FaultFired}}
+// movesTimeAfterKillOf gives a history with two relays, in which a probe ends a lease after these instances have been restarted.
+func movesTimeAfterKillOf(instances ...string) (list traits) {
+	events := []history.Event{startOf("app.0"), startOf("relay.0"), startOf("relay.1"), {Fault: &history.Fault{What: history.FaultFired}}}
+	for _, instance := range instances {
+		events = append(events, history.Event{Process: &history.Process{Instance: instance, What: history.ProcessKilled}}, startOf(instance))
+	}
 	move := history.Event{Probe: &history.Probe{Kind: history.ProbeTime, Role: faults.Relay, Columns: []string{"outbox.leased_until"}}}
-	for _, e := range slices.Concat([]history.Event{fired}, events, []history.Event{move}) {
+	for _, e := range append(events, move) {
 		list = append(list, has(e))
 	}
 	return list
@@ -63,8 +66,9 @@ var rows = map[string]struct {
 	"a pass after a step over a lease": {cell, []traits{{stepsOverLease}, {loses}}, "ended-lease fail 1"},
 	"a pass that keeps its leases too": {cell, []traits{{stepsOverLease}, {}}, "ended-lease pass 1"},
 	"a loss after a step over a lease": {cell, []traits{{stepsOverLease, loses}}, "fail 0"},
-	"a living holder's moved lease":    {cell, []traits{movesTimeAfter(startOf("app.0")), {loses}}, "ended-lease fail 1"},
-	"a dead holder's moved lease":      {cell, []traits{movesTimeAfter(startOf("relay.0")), {loses}}, "pass 0"},
+	"a living holder's moved lease":    {cell, []traits{movesTimeAfterKillOf("app.0"), {loses}}, "ended-lease fail 1"},
+	"a living replica's moved lease":   {cell, []traits{movesTimeAfterKillOf("relay.0"), {loses}}, "ended-lease fail 1"},
+	"a dead holder's moved lease":      {cell, []traits{movesTimeAfterKillOf("relay.0", "relay.1"), {loses}}, "pass 0"},
 
 	"a known loss":            {short, []traits{{loses, wellKnown}}, "fail 0"},
 	"a new loss":              {short, []traits{{loses}}, "short-wait fail 1"},

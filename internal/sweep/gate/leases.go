@@ -13,8 +13,11 @@ import (
 
 func (s state) repeatKeepingLeases() (trial.Options, bool) {
 	mayEndLease := func(e history.Event) bool { return e.Clock != nil && e.Clock.MayEndLease }
+	if !s.last.hasPassed() {
+		return trial.Options{}, false
+	}
 	holder := survivorWithMovedTimes(s.last.History)
-	if !s.last.hasPassed() || holder == "" && !slices.ContainsFunc(s.last.History, mayEndLease) {
+	if holder == "" && !slices.ContainsFunc(s.last.History, mayEndLease) {
 		return trial.Options{}, false
 	}
 	o := s.proofOptions(s.last) // it may overrule a pass
@@ -25,18 +28,23 @@ func (s state) repeatKeepingLeases() (trial.Options, bool) {
 	return o, true
 }
 
-// survivorWithMovedTimes returns a role whose stored times a probe has made older, although it had not been restarted since the
+// survivorWithMovedTimes returns a role whose stored times a probe has made older, although one of its processes had outlived the
 // last fault. A dead process renews nothing.
 func survivorWithMovedTimes(h []history.Event) faults.Role {
-	wasRestarted := map[faults.Role]bool{}
+	var living, survivors []string
 	for _, e := range h {
 		switch {
 		case e.Fault != nil && e.Fault.What == history.FaultFired:
-			clear(wasRestarted)
+			survivors = slices.Clone(living)
 		case e.Process != nil && e.Process.What == history.ProcessStarted:
-			wasRestarted[history.RoleOf(e.Process.Instance)] = true
-		case e.Probe != nil && len(e.Probe.Columns) > 0 && !wasRestarted[e.Probe.Role.Base()]:
-			return e.Probe.Role
+			living = append(living, e.Process.Instance)
+		case e.Process != nil && e.Process.Ended():
+			hasEnded := func(instance string) bool { return instance == e.Process.Instance }
+			living, survivors = slices.DeleteFunc(living, hasEnded), slices.DeleteFunc(survivors, hasEnded)
+		case e.Probe != nil && len(e.Probe.Columns) > 0:
+			if slices.ContainsFunc(survivors, func(instance string) bool { return history.RoleOf(instance) == e.Probe.Role.Base() }) {
+				return e.Probe.Role
+			}
 		}
 	}
 	return ""
