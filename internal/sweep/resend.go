@@ -39,7 +39,7 @@ func (r *Run) lacksRetry(s scenario.Scenario) bool {
 // rule could fail otherwise.
 func (r *Run) withCopyIfNothingIsOwed(s scenario.Scenario) scenario.Scenario {
 	route := r.routeOf(s)
-	if route == nil || route.Resend == nil || len(route.Outputs) > 0 {
+	if route == nil || route.Resend == nil || shapeOf(route).HasOutputs {
 		return s
 	}
 	if len(s.Operations())+len(s.Segments) > 0 {

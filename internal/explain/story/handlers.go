@@ -35,13 +35,9 @@ func (c handlerChecks) rulesForLoss() []causeRule {
 	return []causeRule{
 		{lost, c.markedAfterFailure, Cause{"marked-after-handler-failed", "A handler fails, and the event is still marked as finished, so that handler never runs again.",
 			"Keep the event pending until every handler has succeeded. Roll all of them back, or keep a mark or a job for each handler."}},
-		{lost, c.markedBeforeHandler, markedBeforeHandlerCause()},
+		{lost, c.markedBeforeHandler, Cause{"marked-before-handler", "The event is marked as handled before the handler has committed its effect.",
+			"Mark the event in the transaction that writes the effect. A claim on a row must expire."}},
 	}
-}
-
-func markedBeforeHandlerCause() Cause {
-	return Cause{"marked-before-handler", "The event is marked as handled before the handler has committed its effect.",
-		"Mark the event in the transaction that writes the effect. A claim on a row must expire."}
 }
 
 func (c handlerChecks) rulesForWrongEffects() []causeRule {

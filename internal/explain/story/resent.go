@@ -35,7 +35,9 @@ func (c resentChecks) causeRules() (rules []causeRule) {
 			"Record the key in the same transaction as the effects, or let a retry take over a claim that has expired."},
 	}
 	for _, property := range []string{properties.AppliedOnce, properties.OneEventPerChange} {
-		rules = append(rules, causeRule{property, c.hasMarkedStoredRequest, markedBeforeHandlerCause()})
+		rules = append(rules, causeRule{property, c.hasChangedStoredRequest, Cause{"taken-before-work",
+			"A job changes the stored request before it does the work, and no job finishes that work after the fault.",
+			"Mark the request as done in the same transaction as its effects. If the change is a claim or counts an attempt, let a later job take the request again."}})
 	}
 	for kind := history.AppliedAfterSuccess; kind <= history.RetryRefused; kind++ {
 		matches := func() bool { return c.trace.isAboutCopies() && c.trace.whole.FindResentBug().Kind == kind }
@@ -46,8 +48,8 @@ func (c resentChecks) causeRules() (rules []causeRule) {
 		"Send an Idempotency-Key that each attempt repeats. Take it from the client's own key, or from a row that the retry finds again."}})
 }
 
-// hasMarkedStoredRequest reports whether the request had stored its work, and a job changed that table before the fault.
-func (c resentChecks) hasMarkedStoredRequest() bool {
+// hasChangedStoredRequest reports whether the request had stored its work, and a job changed that table before the fault.
+func (c resentChecks) hasChangedStoredRequest() bool {
 	v := c.trace.whole
 	if !c.trace.isAboutCopies() || v.FindResentBug().Kind != history.ServedWithoutWork {
 		return false

@@ -64,6 +64,15 @@ func TestAFreshRequestHasANewKeyInItsHeader(t *testing.T) {
 	}
 }
 
+func TestAFreshRequestRenewsBothOfTwoKeys(t *testing.T) {
+	l := shopLesson(1)
+	r := mustLearn(t, l)
+	r.Request.Headers = map[string]string{"Idempotency-Key": "a1", "X-Idempotency-Key": "b1"}
+	if got := r.FreshRequest(l).Headers; got["Idempotency-Key"] != "{{.Order}}a1" || got["X-Idempotency-Key"] != "{{.Order}}b1" {
+		t.Errorf("the headers are %v", got)
+	}
+}
+
 func TestTheManifestCorrectsAKey(t *testing.T) {
 	request := requestWith("POST /webhooks/bank", `{"id":"evt_1","type":"paid","payment":"p1"}`)
 	for stated, want := range map[string]history.KeyKind{"": history.GuessedKey, "body:$.payment": history.SureKey, manifest.NoKey: ""} {

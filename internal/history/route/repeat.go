@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
@@ -60,7 +61,7 @@ func (r *Route) FreshRequest(l Lesson) manifest.Request {
 	fresh.Body, fresh.Headers = strings.NewReplacer(pairs...).Replace(fresh.Body), maps.Clone(fresh.Headers)
 	for name, value := range fresh.Headers {
 		// Some services take the id of a trace for a key.
-		if strings.EqualFold(key.Rule, "header:"+name) || strings.HasSuffix(strings.ToLower(name), "request-id") {
+		if strings.EqualFold(key.Rule, "header:"+name) || footprint.NamesIdempotencyKey(name) || strings.HasSuffix(strings.ToLower(name), "request-id") {
 			fresh.Headers[name] = freshValue(value)
 		}
 	}

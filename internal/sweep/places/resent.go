@@ -11,14 +11,15 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
 // findOfResent returns the statement of the effect that a request's copies have repeated or left out, and beside it the one that
 // was to tell a new request from a duplicate.
 func (f *Finder) findOfResent(alone scenario.Scenario, bug history.ResentBug) (places []report.Place) {
 	// With a second copy, the trial also waits for the work that follows the answer.
-	alone.Workload = append(alone.Workload[:1:1], scenario.Step{Do: &scenario.Action{Operation: history.OpPlace, Order: alone.Workload[0].Subject()}})
-	calm := f.traceOnce(alone)
+	alone.Workload = alone.Workload[:1]
+	calm := f.traceOnce(plan.WithSecondCopy(alone))
 	var stacks [2]stack
 	effect, exchanges := stepsOfResent(calm.View, bug)
 	for i, x := range exchanges {
