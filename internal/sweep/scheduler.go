@@ -133,7 +133,7 @@ func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t tri
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonDifferentRecovery)
 		return nil
 	case !failed && !t.AllFaultsFired():
-		dependsOnTiming := c.MayNotRecur || plan.OtherReplicaHadExchange(t.History, c.Fault)
+		dependsOnTiming := c.MayNotRecur || plan.OtherReplicaHadExchange(t.History, c.Fault) || plan.NeededFewerReads(t.History, c.Fault)
 		if !dependsOnTiming {
 			if dependsOnTiming, err = r.Recorder.CellDependsOnTiming(ctx, w, c); err != nil {
 				return err

@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -58,6 +59,16 @@ func OtherReplicaHadExchange(h []history.Event, f faults.Fault) bool {
 	return slices.ContainsFunc(t.Completed, func(e *history.Exchange) bool {
 		return e.IsCountedBy(onAnyReplica) && e.Link.Index != f.At.Link.Index
 	})
+}
+
+// NeededFewerReads reports whether a trial has made the read that the fault was waiting for, only less often. Timing decides whether
+// one poll finds two rows, or two polls one each.
+func NeededFewerReads(h []history.Event, f faults.Fault) bool {
+	if f.At == nil || label.KindOf(f.At.Label) != label.KindSelect {
+		return false
+	}
+	reads := lists.Keep(history.ReadTraffic(h).Completed, func(e *history.Exchange) bool { return e.IsCountedBy(*f.At) })
+	return len(reads) > 0 && len(reads) < f.At.N && !slices.ContainsFunc(reads, (*history.Exchange).Writes)
 }
 
 // cellWithFaults returns a cell that injects exactly the given faults into the run. The cell is named after the

@@ -41,3 +41,15 @@ func TestAnotherInstanceMayTakeTheWork(t *testing.T) {
 		t.Error("an app beside a relay has orders of its own")
 	}
 }
+
+func TestOnlyAReadThatCameLessOftenDependsOnTiming(t *testing.T) {
+	h := relay("").events
+	for point, want := range map[string]bool{
+		`"select outbox" #2`: true, `"select outbox" #1`: false, `"select orders" #1`: false, `"update outbox" #2`: false,
+	} {
+		f, err := faults.ParseFault("cut at relay.0/postgres " + point + " unanswered")
+		if got := NeededFewerReads(h, f); got != want || err != nil {
+			t.Errorf("%s: %v (%v), want %v", point, got, err, want)
+		}
+	}
+}
