@@ -142,6 +142,8 @@ type Trial struct {
 	Faults []string `json:"faults,omitempty"`
 	// Roles are the roles that the target runs itself, behind proxies.
 	Roles []string `json:"roles"`
+	// TransactionTimeout is the real time after which the database ends an idle transaction, or 0.
+	TransactionTimeout time.Duration `json:"transaction_timeout_ns,omitempty"`
 	// Schedule is nil unless the harness runs the relay, as a scheduler would.
 	Schedule *Schedule `json:"schedule,omitempty"`
 	// Contest means that the trial has no fault, and that several relays compete for the rows.

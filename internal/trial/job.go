@@ -20,6 +20,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/payload"
@@ -120,6 +121,11 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	}
 	if err := j.prepareTarget(ctx); err != nil {
 		return nil, err
+	}
+	if server, mayEnd := c.Stack.Database.(database.TransactionEnder); mayEnd && j.clockChoice.WhyReal() == "" {
+		if launcher.TransactionTimeout, err = server.TransactionTimeout(ctx); err != nil {
+			return nil, err
+		}
 	}
 	return j, nil
 }

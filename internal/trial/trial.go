@@ -215,7 +215,7 @@ func (t *trial) recordHistoryHeader() {
 		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: manifest.PropertyClaims(m.Claims), Promise: t.limits.DeadlineForProof(),
 		OrderTable: t.commitLog.OrderTable, Pending: t.ledgers.CountsPending(), Baseline: t.baseline,
 		Waits: &t.limits.Waits, Contest: isContest(m, t.scenario), Sequences: t.scenario.Sequences,
-		Slow: t.scenario.HasSlowPace(), Unordered: m.Limits.Ordering != "",
+		Slow: t.scenario.HasSlowPace(), Unordered: m.Limits.Ordering != "", TransactionTimeout: t.launcher.TransactionTimeout,
 	}
 	if d := t.launcher.Stack.Broker.Descriptor(); d.IsFinal {
 		head.Destination = d.Kind

@@ -49,6 +49,12 @@ type IdleSessionCloser interface {
 	IdleTimeout(ctx context.Context) (time.Duration, error)
 }
 
+// TransactionEnder is a [Server] that may end an idle transaction by the real clock.
+type TransactionEnder interface {
+	// TransactionTimeout returns the longest such timeout that the server, a database or a role has, or 0.
+	TransactionTimeout(ctx context.Context) (time.Duration, error)
+}
+
 // ManyRows is the size from which a table or a result is too large to be read or changed all the time.
 const ManyRows = 2000
 

@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // TimerKind says what shows a [Timer]. Its value is a phrase for a report.
@@ -22,6 +23,8 @@ const (
 	HeldMessage TimerKind = "a message that the broker held back while the clock skipped"
 	// OpenTransaction hides messages until the broker ends it.
 	OpenTransaction TimerKind = "a transaction that was open in the broker while the clock skipped"
+	// IdleTransaction holds locks until a timeout of the database ends it.
+	IdleTransaction TimerKind = "the database's timeout of an idle transaction"
 	// CrashLoop is how a client behaves whose own timeout skips while it waits for any timer of a server.
 	CrashLoop TimerKind = "a server's timer, as it kept exiting after the clock had skipped"
 )
@@ -44,6 +47,7 @@ func RealTimers(h []history.Event) []Timer {
 		head = cmp.Or(h[0].Trial, head)
 	}
 	timers := append(expiringKeys(h, outlook.LimitsOf(head)), timersDuringSkips(h, head.Publisher())...)
+	timers = append(timers, idleTransactions(h, head.TransactionTimeout)...)
 	if instance := loopingAfterSkip(h); instance != "" {
 		timers = append(timers, Timer{Kind: CrashLoop, Role: history.RoleOf(instance)})
 	}
@@ -96,6 +100,29 @@ func timersDuringSkips(h []history.Event, publisher faults.Role) (timers []Timer
 		}
 	}
 	return slices.Compact(timers)
+}
+
+// idleTransactions returns a timer for each role that has left a transaction open from before a step of the clock until the trial's end.
+func idleTransactions(h []history.Event, timeout time.Duration) (timers []Timer) {
+	if timeout == 0 {
+		return nil
+	}
+	lastStepSeq, closedSeqByConn := 0, map[int]int{}
+	for _, e := range h {
+		if e.Clock != nil {
+			lastStepSeq = e.Seq
+		} else if e.Wire != nil && e.Wire.What == history.WireClose {
+			closedSeqByConn[e.Wire.Conn] = cmp.Or(closedSeqByConn[e.Wire.Conn], e.Seq)
+		}
+	}
+	for _, x := range history.NewView(h).Exchanges() {
+		isLeftOpen := x.Server() == faults.Postgres && x.RunsInTx() && x.EndOfTransaction() == nil
+		closedSeq, isClosed := closedSeqByConn[x.Conn]
+		if isLeftOpen && x.First.Seq < lastStepSeq && (!isClosed || closedSeq > lastStepSeq) {
+			timers = lists.AppendNew(timers, Timer{Kind: IdleTransaction, Role: x.Role(), Length: timeout})
+		}
+	}
+	return timers
 }
 
 // keepsConsumerAway reports whether a message would wait for the fault's end in real time too.

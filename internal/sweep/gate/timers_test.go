@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -16,6 +17,34 @@ func TestAMessageForAConsumerThatIsDownWaitsOnEitherClock(t *testing.T) {
 		})
 		if len(timers) != want {
 			t.Errorf("while %s is down, the timers are %v, want %d", killed, timers, want)
+		}
+	}
+}
+
+func TestOnlyATransactionThatStaysOpenWaitsForTheDatabasesTimeout(t *testing.T) {
+	wire := func(what string, exchange uint64, label, ended string) history.Event {
+		return history.Event{Kind: history.KindWire, Wire: &history.Wire{Link: "relay.0/postgres", Conn: 1, What: what, Exchange: exchange, Label: label, N: 1, Ended: ended}}
+	}
+	for name, c := range map[string]struct {
+		timeout time.Duration
+		end     []history.Event
+		want    int
+	}{
+		"left open":  {time.Minute, nil, 1},
+		"no timeout": {0, nil, 0},
+		"closed":     {time.Minute, []history.Event{wire(history.WireClose, 0, "", "")}, 0},
+		"committed":  {time.Minute, []history.Event{wire(history.WireRequest, 3, "commit", ""), wire(history.WireReply, 3, "commit", history.EndedCommit)}, 0},
+	} {
+		h := slices.Concat([]history.Event{
+			{Kind: history.KindTrial, Trial: &history.Trial{TransactionTimeout: c.timeout}},
+			wire(history.WireRequest, 1, "begin", ""), wire(history.WireReply, 1, "begin", ""),
+			wire(history.WireRequest, 2, "select outbox", ""), wire(history.WireReply, 2, "select outbox", ""),
+		}, c.end, []history.Event{{Kind: history.KindClock, Clock: &history.ClockSkip{By: time.Hour}}})
+		for i := range h {
+			h[i].Seq = i + 1
+		}
+		if timers := RealTimers(h); len(timers) != c.want {
+			t.Errorf("%s: the timers are %v, want %d", name, timers, c.want)
 		}
 	}
 }

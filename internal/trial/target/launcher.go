@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/authority"
 	"github.com/outboxtest/outboxtest/internal/host/clock"
@@ -36,6 +37,8 @@ import (
 // Launcher starts the roles of one target against one PostgreSQL server and one broker. The fields of Launcher are
 // documented in trial.Config, under the same names.
 type Launcher struct {
+	// TransactionTimeout is that of [database.TransactionEnder], once the schema exists.
+	TransactionTimeout      time.Duration
 	Target                  targets.Target
 	Stack                   *stack.Stack
 	Guard                   *proc.Guard
