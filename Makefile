@@ -73,6 +73,8 @@ run: ## the main job: eleven broken outboxes fail, and a correct one passes
 .PHONY: install
 install: ## install the command into Go's bin folder
 	GOGC=400 go install ./cmd/outboxtest
+	@# The outer container runs the Linux build.
+	[ "$$(go env GOOS)" = linux ] || CGO_ENABLED=0 GOOS=linux go build -o "$$(go list -f '{{.Target}}' ./cmd/outboxtest)-linux" ./cmd/outboxtest
 
 .PHONY: test-short
 test-short: ## the unit and property tests, which need no server

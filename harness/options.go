@@ -142,10 +142,11 @@ type Options struct {
 	// Log gets the harness's debug messages; nil discards them.
 	Log *slog.Logger
 
-	firstDatabase databases.Kind // see [Options.For]
-	firstVersion  string
-	firstBroker   string
-	mayAddJobs    bool // if true, the run may start more jobs than Jobs
+	firstDatabase    databases.Kind // see [Options.For]
+	firstVersion     string
+	firstBroker      string
+	firstImageByKind map[string]string
+	mayAddJobs       bool // if true, the run may start more jobs than Jobs
 }
 
 // withSeed picks a seed if the options have none. Incidents need none.
@@ -233,7 +234,7 @@ func (o Options) claimsFor(target targets.Target, sc scenario.Scenario) []string
 // and none that would be replaced.
 func (o Options) For(target targets.Target) Options {
 	o.firstDatabase, o.firstBroker = databases.Of(target.Database.Kind).Kind, target.Broker.Kind
-	o.firstVersion = target.Database.Version
+	o.firstVersion, o.firstImageByKind = target.Database.Version, target.ServerImages
 	return o
 }
 
@@ -245,7 +246,7 @@ func (o Options) choosesPostgres() bool {
 func (o Options) sessionOptions() session.Options {
 	s := session.Options{
 		JobCount: o.Jobs, CanAddJobs: o.mayAddJobs, Broker: o.Broker, LikelyBroker: o.firstBroker, Registry: o.Registry, PullPolicy: o.Pull, RealClock: o.RealClock, DatabaseFlag: "--database",
-		Stack: stack.Options{DatabaseBinDir: cmp.Or(o.DatabaseBin, o.PostgresBin), DatabaseImage: cmp.Or(o.DatabaseImage, o.PostgresImage), BrokerImage: o.BrokerImage, Log: o.Log},
+		Stack: stack.Options{DatabaseBinDir: cmp.Or(o.DatabaseBin, o.PostgresBin), DatabaseImage: cmp.Or(o.DatabaseImage, o.PostgresImage), BrokerImage: o.BrokerImage, ImageByKind: o.firstImageByKind, Log: o.Log},
 	}
 	source, kind := session.SourceAndKind(o.Database, databases.Kinds())
 	if o.choosesPostgres() {

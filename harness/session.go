@@ -73,6 +73,7 @@ func (s *Session) Run(ctx context.Context, target targets.Target, o Options) (Re
 	}
 	result, err := r.ExecuteWithPlaces(ctx)
 	result.NotReproduced = s.notReproduced(r.Target)
+	noteRealClockOfImages(&result, r.Target)
 	return secret.Masked(r.Options.Secrets, result), r.Options.Secrets.MaskError(err)
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/progress"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -28,6 +29,9 @@ import (
 type cliApp struct {
 	stdin          *os.File
 	stdout, stderr output.Stream
+	// files are the three standard streams, without masks or colours.
+	files [3]*os.File
+	outer outerChoice
 	// secrets are masked in both streams. Each manifest that is loaded adds its own.
 	secrets secret.Set
 	// isInteractive is true if a person at a terminal can answer questions.
@@ -39,7 +43,7 @@ type cliApp struct {
 }
 
 func newApp(stdin, stdout, stderr *os.File) *cliApp {
-	a := &cliApp{stdin: stdin, isInteractive: isTerminal(stdin) && isTerminal(stderr), commandVerdict: properties.Pass}
+	a := &cliApp{stdin: stdin, files: [3]*os.File{stdin, stdout, stderr}, isInteractive: isTerminal(stdin) && isTerminal(stderr), commandVerdict: properties.Pass}
 	a.stdout, a.stderr = a.newOutputStream(stdout), a.newOutputStream(stderr)
 	a.progressMeter = progress.NewMeter(a.stderr, supportsANSIEscapes(stderr))
 	return a
@@ -51,7 +55,9 @@ func (a *cliApp) newOutputStream(f *os.File) output.Stream {
 	return output.Stream{Writer: github.Wrap(a.secrets.Writer(f)), UseColor: supportsANSIEscapes(f) && os.Getenv("NO_COLOR") == ""}
 }
 
-func isTerminal(f *os.File) bool { return isatty.IsTerminal(f.Fd()) || isatty.IsCygwinTerminal(f.Fd()) }
+func isTerminal(f *os.File) bool {
+	return isatty.IsTerminal(f.Fd()) || isatty.IsCygwinTerminal(f.Fd()) || outer.IsTerminalOnHost(f)
+}
 
 func supportsANSIEscapes(f *os.File) bool { return isTerminal(f) && os.Getenv("TERM") != "dumb" }
 
@@ -59,15 +65,20 @@ func supportsANSIEscapes(f *os.File) bool { return isTerminal(f) && os.Getenv("T
 func (a *cliApp) executeCommandLine(args []string) int {
 	ctx, stop := a.handleInterrupts(context.Background())
 	defer stop()
-	root := a.newRootCommand()
-	root.SetArgs(output.JoinEvidenceLevel(args))
-	err := root.ExecuteContext(ctx)
-	a.progressMeter.ClearStatusLine()
+	err := a.executeHere(ctx, args)
+	if move, isMove := errors.AsType[*moveOutError](err); isMove {
+		var status int
+		if status, err = a.runInOuter(ctx, args, move); err == nil {
+			return status
+		}
+		if move.isOptional && errors.As(err, new(outer.StartError)) && ctx.Err() == nil {
+			fmt.Fprintf(a.stderr, "outboxtest: %v\n", err)
+			a.outer.mode = outerNever
+			err = a.executeHere(ctx, args)
+		}
+	}
 	if err == nil {
 		return exit.ForVerdict(a.commandVerdict)
-	}
-	if strings.HasPrefix(err.Error(), "unknown command") { // cobra has no type for this error
-		err = usageError(root, err)
 	}
 	status := exit.ForError(ctx, err)
 	a.printError(status, a.secrets.MaskError(err))
@@ -76,6 +87,17 @@ func (a *cliApp) executeCommandLine(args []string) int {
 		return exit.StatusViolated // exit with the status for a violation, even if writing the output failed, for example on a full disk
 	}
 	return status
+}
+
+func (a *cliApp) executeHere(ctx context.Context, args []string) error {
+	root := a.newRootCommand()
+	root.SetArgs(output.JoinEvidenceLevel(args))
+	err := root.ExecuteContext(ctx)
+	a.progressMeter.ClearStatusLine()
+	if err != nil && strings.HasPrefix(err.Error(), "unknown command") { // cobra has no type for this error
+		return usageError(root, err)
+	}
+	return err
 }
 
 // printError prints why the command failed. After an interrupt, printError prints the error only if the clean-up
@@ -116,6 +138,7 @@ docs/reference/glossary.md explains words such as target, trial, cell and sweep.
   outboxtest incidents outbox.yaml        test it with stories from production
   outboxtest replay .outboxtest/failures/shop-no-lost-event-1.yaml`,
 		Version:           version(),
+		PersistentPreRunE: a.chooseOuter,
 		SilenceErrors:     true,
 		SilenceUsage:      true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},

@@ -16,7 +16,7 @@ func (f *serverFlags) nextCommand(words ...string) string {
 		}
 		o.Database = u.String()
 	}
-	for _, flag := range [][2]string{{"--database", o.Database}, {"--database-bin", o.DatabaseBin}, {"--database-image", o.DatabaseImage}} {
+	for _, flag := range [][2]string{{"--database", o.Database}, {"--database-bin", o.DatabaseBin}, {"--database-image", o.DatabaseImage}, {"--" + outerFlag, f.outer}} {
 		if flag[1] != "" && flag[1] != serverSourceAuto {
 			words = append(words, flag[:]...)
 		}

@@ -3,14 +3,13 @@ package main
 import (
 	"context"
 	"errors"
-	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/host/engine"
-	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
@@ -28,6 +27,8 @@ type imageChoice struct {
 	startsOver bool
 	// proposedServices are the lines for the side services that come with the images.
 	proposedServices []watch.Proposed
+	// takesDatabase is set once this machine's database has lacked something.
+	takesDatabase bool
 }
 
 // runUntilSettled begins again at most twice: with the service's images, and with that of its database.
@@ -52,6 +53,12 @@ func (c *initCommand) chooseImages(ctx context.Context, o harness.Options) (err 
 		choice.startsOver = c.takeImageFor(ctx, o, lack)
 		return choice.startsOver
 	}
+	if choice.takesDatabase {
+		c.service.UseDatabaseImage()
+	}
+	if move := c.moveOutForImages(ctx, o); move != nil {
+		return move
+	}
 	switch {
 	case choice.isForced && !c.service.CanUseImages():
 		return exit.BadInput("--images needs a compose file that builds the service and has its files of variables, and no --start: leave the flag out")
@@ -73,6 +80,19 @@ func (c *initCommand) chooseImages(ctx context.Context, o harness.Options) (err 
 	return err
 }
 
+// moveOutForImages returns nil unless only the outer container can isolate the service.
+func (c *initCommand) moveOutForImages(ctx context.Context, o harness.Options) *moveOutError {
+	if c.skipsIsolation || c.startsNothing || !c.service.CanUseImages() || !canMoveOut(o) {
+		return nil
+	}
+	move := c.app.moveOutUnlessIsolating(ctx, c.service.ServerImages())
+	if move == nil || checkEngine(ctx) != nil {
+		return nil
+	}
+	move.isOptional = true
+	return move
+}
+
 // takeImageFor reports whether the next attempt will have what this one lacks.
 func (c *initCommand) takeImageFor(ctx context.Context, o harness.Options, lack watch.Lack) bool {
 	if lack.DatabaseImage == "" {
@@ -81,8 +101,12 @@ func (c *initCommand) takeImageFor(ctx context.Context, o harness.Options, lack 
 		}
 		return c.images.why != ""
 	}
-	if hasChosenDatabase(o) || checkEngine(ctx) != nil {
+	if c.images.takesDatabase || hasChosenDatabase(o) || checkEngine(ctx) != nil {
 		return false
+	}
+	if c.images.takesDatabase = checkIsolation(ctx) == nil; c.images.takesDatabase {
+		c.linePrinter.printLabeledLine("database", "%s on this machine, so the database comes from the image %s", lack.What, lack.DatabaseImage)
+		return true
 	}
 	c.linePrinter.printLabeledLine("database", "%s on this machine, so the database runs in a container of %s, and idle time is not skipped", lack.What, lack.DatabaseImage)
 	c.serverFlags.unvalidatedOptions.DatabaseImage = lack.DatabaseImage
@@ -99,17 +123,16 @@ func (c *initCommand) whyNoImages(ctx context.Context, o harness.Options) error 
 	if c.skipsIsolation || session.IsURL(o.Database) || session.IsURL(o.Postgres) {
 		return errors.New("an image runs only in isolation, which --no-isolate and a database by URL rule out")
 	}
-	self, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	if err := isolate.Check(ctx, func(string) (argv, env []string) { return []string{self}, nil }); err != nil {
+	if err := checkIsolation(ctx); err != nil {
 		return err
 	}
 	return checkEngine(ctx)
 }
 
 func checkEngine(ctx context.Context) error {
+	if outer.IsInside() { // the command outside has one
+		return nil
+	}
 	e, err := engine.Connect(ctx, engine.Options{RunID: "check"})
 	if err != nil {
 		return err

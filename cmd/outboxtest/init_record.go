@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/dialogue"
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 )
@@ -47,7 +48,7 @@ func (c *initCommand) checkRecordFlags(cmd *cobra.Command) error {
 	case o.Port < 0 || o.Port > math.MaxUint16:
 		return exit.BadInput("--record-port %d: give a port from 1 to %d", o.Port, math.MaxUint16)
 	case len(o.Command) > 0:
-		if _, err := exec.LookPath(o.Command[0]); err != nil {
+		if _, err := exec.LookPath(o.Command[0]); err != nil && !outer.IsInside() {
 			return exit.BadInput("the command after -- cannot be run (%v); give a program and its arguments as separate words", errors.Unwrap(err))
 		}
 	case !isTerminal(c.app.stdin):

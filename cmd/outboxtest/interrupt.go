@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -41,12 +42,14 @@ func (a *cliApp) handleInterrupts(parent context.Context) (ctx context.Context, 
 	listener.Go(func() {
 		for range signals {
 			a.progressMeter.ClearStatusLine()
-			if ctx.Err() == nil {
+			switch {
+			case outer.IsInside(): // the command outside has said it
+			case ctx.Err() == nil:
 				fmt.Fprintln(a.stderr, "outboxtest: stopping and cleaning up")
-				cancel()
-			} else {
+			default:
 				fmt.Fprintf(a.stderr, "outboxtest: still waiting for %s; kill -9 %d is safe too, because a guard process cleans up\n", a.shutdownWaitMessage.Load(), os.Getpid())
 			}
+			cancel()
 		}
 	})
 	return ctx, func() {

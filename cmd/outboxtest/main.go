@@ -14,11 +14,13 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/builtin"
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 )
 
 func main() {
 	// The harness runs its own roles, and the roles of the built-in targets, by starting this same binary as a
-	// child process. A child process must not run the rest of main, so this call comes first.
+	// child process. A child process must not run the rest of main, so these calls come first.
+	outer.Main()
 	harness.Child(builtin.TargetsWithoutManifests()...)
 	exit.AbortOnCrash()
 	tuneGarbageCollector()

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -53,6 +54,11 @@ func (a *cliApp) loadManifest(path string) (targets.Target, error) {
 	}
 	if err != nil {
 		return t, exit.BadInput("%v", err)
+	}
+	if t.Unpack {
+		if move := a.moveOutUnlessIsolating(context.Background(), t.ServerImages); move != nil {
+			return t, move
+		}
 	}
 	manifest.CollectSecrets(&a.secrets, t)
 	// In a scenario file, only a dot or a slash distinguishes a path from the name of a built-in target.

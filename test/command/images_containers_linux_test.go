@@ -28,12 +28,18 @@ func pythonImage() string {
 	return cmp.Or(os.Getenv("OUTBOXTEST_TEST_PYTHON_IMAGE"), "python:3.12-slim")
 }
 
+func pgvectorImage() string {
+	return cmp.Or(os.Getenv("OUTBOXTEST_TEST_PGVECTOR_IMAGE"), "pgvector/pgvector:pg16")
+}
+
 // project is a folder with a compose file, and a user with a cache folder of their own.
 type project struct {
 	testing.TB
 	home, dir string
 	env       []string
 	user      *syscall.Credential // nil for the user of the test
+	// wrap may change a command before it starts.
+	wrap func(*exec.Cmd)
 }
 
 // newProject copies folders by their places in the project. All users can reach it, and the command in it.
@@ -60,7 +66,7 @@ func newProject(t testing.TB, sourceByPlace map[string]string) *project {
 func newMarket(t *testing.T) *project {
 	p := newProject(t, map[string]string{".": "testdata/market", "app/vendor": shopExample + "/vendor"})
 	const store = "outboxtest-test-store"
-	p.env = append(p.env, "STORE_IMAGE="+store)
+	p.env = append(p.env, "STORE_IMAGE="+store, "DATABASE_IMAGE="+pgvectorImage())
 	if out, err := exec.Command("docker", "build", "-t", store, "--build-arg", "BASE="+pythonImage(), "testdata/market/store").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -106,6 +112,9 @@ func (p *project) giveToOrdinaryUser() {
 func (p *project) command(args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(p.Context(), filepath.Join(p.home, "outboxtest"), args...)
 	cmd.Dir, cmd.Env, cmd.SysProcAttr = p.dir, slices.Concat(os.Environ(), p.env), &syscall.SysProcAttr{Credential: p.user}
+	if p.wrap != nil {
+		p.wrap(cmd)
+	}
 	return cmd
 }
 
@@ -125,7 +134,22 @@ func (p *project) unpackedImages() []string {
 	return folders
 }
 
-// The market's programs assert their user, their volumes and their store, so it has a verdict only if all those hold.
+// The market's programs assert their user, their volumes, their extension and their store, so it has a verdict only if all those hold.
+func (p *project) findBugAndPassTwin(said string, flags ...string) {
+	p.Helper()
+	p.env = append(p.env, "MARKS_FIRST=1")
+	p.expect(statusViolated, append([]string{"init", "--yes", "--request", marketRequest}, flags...), said, "marked at app/relay.py:15", "marked-before-publish")
+	p.env = append(p.env, "MARKS_FIRST=")
+	p.expect(statusPass, append([]string{"run", "outbox.yaml", "--quick", "--json", "twin.json"}, flags...), "PASS")
+	result := textOf(p, filepath.Join(p.dir, "twin.json"))
+	if !strings.Contains(result, "skipped_seconds") || strings.Contains(result, "why_real") || strings.Contains(result, "not_reproduced") {
+		p.Errorf("the twin has not skipped its idle time on its own database: %s", result)
+	}
+	if uploads, _ := os.ReadDir(filepath.Join(p.dir, "uploads")); len(uploads) != 1 {
+		p.Errorf("the owner's folder has %v", uploads)
+	}
+}
+
 func TestContainerInitFromImages(t *testing.T) {
 	for _, user := range []string{"the user of the test", "an ordinary user"} {
 		t.Run(user, func(t *testing.T) {
@@ -133,15 +157,9 @@ func TestContainerInitFromImages(t *testing.T) {
 			if user == "an ordinary user" {
 				p.giveToOrdinaryUser()
 			}
-			p.env = append(p.env, "MARKS_FIRST=1")
-			p.expect(statusViolated, []string{"init", "--yes", "--request", marketRequest}, "lacks market-python", "marked at app/relay.py:15", "marked-before-publish")
-			p.env = append(p.env, "MARKS_FIRST=")
-			p.expect(statusPass, []string{"run", "outbox.yaml", "--quick", "--json", "twin.json"}, "PASS")
-			if result := textOf(t, filepath.Join(p.dir, "twin.json")); !strings.Contains(result, "skipped_seconds") || strings.Contains(result, "why_real") {
-				t.Error("the twin has not skipped its idle time")
-			}
-			if uploads, _ := os.ReadDir(filepath.Join(p.dir, "uploads")); len(uploads) != 1 || len(p.unpackedImages()) != 2 {
-				t.Errorf("the owner's folder has %v, and the cache %v", uploads, p.unpackedImages())
+			p.findBugAndPassTwin("lacks market-python")
+			if len(p.unpackedImages()) != 3 {
+				t.Errorf("the cache has %v", p.unpackedImages())
 			}
 		})
 	}
@@ -159,10 +177,13 @@ func TestContainerInitStartsOverWithImages(t *testing.T) {
 }
 
 func TestContainerInitTakesTheImageOfTheDatabase(t *testing.T) {
-	p, image := newMarket(t), cmp.Or(os.Getenv("OUTBOXTEST_TEST_PGVECTOR_IMAGE"), "pgvector/pgvector:pg16")
-	p.write("uploads/needs-vector", "")
-	p.env = append(p.env, "DATABASE_IMAGE="+image)
-	p.expect(statusPass, []string{"init", "--yes", "--no-quick", "--request", marketRequest}, "idle time is not skipped", "--quick --database-image "+image)
+	p := newShop(t)
+	p.write("compose.yaml", "services: {db: {image: '"+pgvectorImage()+"'}}")
+	p.write("schema.sql", "CREATE EXTENSION vector;\n"+textOf(t, shopExample+"/schema.sql"))
+	p.expect(statusPass, []string{"init", "--yes", "--no-quick", "--start", "python3 service.py", "--request", shopRequest}, "so the database comes from the image "+pgvectorImage())
+	if manifest := textOf(t, filepath.Join(p.dir, "outbox.yaml")); !strings.Contains(manifest, "server-images:") || strings.Contains(manifest, "not-reproduced") {
+		t.Errorf("the manifest is %s", manifest)
+	}
 }
 
 // The image of NATS has only a static Go program.
@@ -171,10 +192,7 @@ func TestContainerImageOffTheClockIsNamed(t *testing.T) {
 	_, nats, _ := images()
 	p.expect(statusPass, []string{"init", "--yes", "--images", "--no-quick", "--request", shopRequest})
 	p.write("outbox.yaml", textOf(t, filepath.Join(p.dir, "outbox.yaml"))+fmt.Sprintf("\nservices: {other: {image: '%s', start: [-p, '7000'], port: 7000}}\n", nats))
-	p.expect(statusViolated, []string{"run", "outbox.yaml", "--quick", "--stop-at-first", "--json", "result.json"}, "relay.py:")
-	if !strings.Contains(textOf(t, filepath.Join(p.dir, "result.json")), "nats-server is a Go program") {
-		t.Error("the result does not say why its clock was real")
-	}
+	p.expect(statusViolated, []string{"run", "outbox.yaml", "--quick", "--stop-at-first"}, "relay.py:", "The clock was real, because", "nats-server is a Go program")
 }
 
 func TestContainerImagesLeaveNothingAfterAKill(t *testing.T) {

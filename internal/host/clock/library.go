@@ -47,8 +47,16 @@ func Install(ctx context.Context, dir string) (*Library, error) {
 	return l, nil
 }
 
-// write copies the library from a release or from the user's cache. Without either, it compiles the library and fills the cache.
 func (l *Library) write(ctx context.Context) error {
+	content, err := ReadLibrary(ctx)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(l.path(), content, 0o600)
+}
+
+// ReadLibrary returns the compiled library from a release or from the user's cache. Without either, it compiles the library and fills the cache.
+func ReadLibrary(ctx context.Context) (_ []byte, err error) {
 	var shipped, cached string
 	if command, err := os.Executable(); err == nil {
 		shipped = filepath.Join(filepath.Dir(command), ShippedName)
@@ -58,17 +66,31 @@ func (l *Library) write(ctx context.Context) error {
 	}
 	for _, path := range []string{shipped, cached} {
 		if content, err := os.ReadFile(path); err == nil {
-			return os.WriteFile(l.path(), content, 0o600)
+			return content, nil
 		}
 	}
-	if err := Compile(ctx, os.Getenv("CC"), l.path()); err != nil {
-		return err
+	if runtime.GOOS != "linux" {
+		return nil, errors.New("only Linux can compile its library")
 	}
+	content, err := compiled(ctx)
 	// Without a cache, the next run compiles the library again.
-	if content, err := os.ReadFile(l.path()); err == nil && cached != "" && os.MkdirAll(filepath.Dir(cached), 0o700) == nil {
+	if err == nil && cached != "" && os.MkdirAll(filepath.Dir(cached), 0o700) == nil {
 		_ = atomicfile.WriteBytes(cached, content)
 	}
-	return nil
+	return content, err
+}
+
+func compiled(ctx context.Context) (_ []byte, err error) {
+	dir, err := os.MkdirTemp("", "outboxtest-clock-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	path := filepath.Join(dir, ShippedName)
+	if err := Compile(ctx, os.Getenv("CC"), path); err != nil {
+		return nil, err
+	}
+	return os.ReadFile(path)
 }
 
 // Compile writes the library to path. The compiler is a command with its flags, and defaults to cc.

@@ -27,6 +27,14 @@ type Image struct {
 	Ports []int
 }
 
+// ImageSource is the part of an [Engine] that unpacked images need.
+type ImageSource interface {
+	BuildWithCache(context.Context, Dockerfile) (image string, err error)
+	Inspect(ctx context.Context, name string) (Image, error)
+	Export(ctx context.Context, imageID string) (io.ReadCloser, error)
+	RemoveFolderAfterCrash(dir string) (cancel func(), err error)
+}
+
 // Inspect describes an image, which it pulls according to [Options].
 func (e *Engine) Inspect(ctx context.Context, name string) (Image, error) {
 	name, err := e.ensureImage(ctx, name)
@@ -59,6 +67,7 @@ func (e *Engine) Inspect(ctx context.Context, name string) (Image, error) {
 
 // Export returns the files of an image as a tar archive. They come from a container that never starts, and that closing the archive removes.
 func (e *Engine) Export(ctx context.Context, imageID string) (io.ReadCloser, error) {
+	e.options.Log.Info("unpacking an image", "image", imageID)
 	created, err := e.client.ContainerCreate(ctx, client.ContainerCreateOptions{
 		Name: e.uniqueName("export"), HostConfig: &container.HostConfig{NetworkMode: "none"},
 		Config: &container.Config{Image: imageID, Entrypoint: []string{"never-started"}, Labels: e.resourceLabels()},

@@ -3,6 +3,7 @@ package engine
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -18,25 +19,30 @@ func (c *Container) WriteFiles(ctx context.Context, files map[string]File) error
 	if len(files) == 0 {
 		return nil
 	}
-	archive := &bytes.Buffer{}
-	w := tar.NewWriter(archive)
-	for _, path := range slices.Sorted(maps.Keys(files)) {
-		f := files[path]
-		err := w.WriteHeader(&tar.Header{Name: strings.TrimPrefix(path, "/"), Mode: f.Mode, Size: int64(len(f.Text))})
-		if err == nil {
-			_, err = w.Write(f.Text)
-		}
-		if err != nil {
-			return fmt.Errorf("pack the file %s: %w", path, err)
-		}
-	}
-	if err := w.Close(); err != nil {
-		return fmt.Errorf("pack the files: %w", err)
-	}
-	if _, err := c.engine.client.CopyToContainer(ctx, c.id, client.CopyToContainerOptions{DestinationPath: "/", Content: archive}); err != nil {
+	if err := c.engine.writeFiles(ctx, c.id, files); err != nil {
 		return fmt.Errorf("write the files of %s: %w", c.spec.Name, err)
 	}
 	return nil
+}
+
+func (e *Engine) writeFiles(ctx context.Context, containerID string, files map[string]File, folders ...*tar.Header) error {
+	archive := &bytes.Buffer{}
+	w := tar.NewWriter(archive)
+	var err error
+	for _, folder := range folders {
+		err = cmp.Or(err, w.WriteHeader(folder))
+	}
+	for _, path := range slices.Sorted(maps.Keys(files)) {
+		f := files[path]
+		if err = cmp.Or(err, w.WriteHeader(&tar.Header{Name: strings.TrimPrefix(path, "/"), Mode: f.Mode, Size: int64(len(f.Text))})); err == nil {
+			_, err = w.Write(f.Text)
+		}
+	}
+	if err := cmp.Or(err, w.Close()); err != nil {
+		return err
+	}
+	_, err = e.client.CopyToContainer(ctx, containerID, client.CopyToContainerOptions{DestinationPath: "/", Content: archive})
+	return err
 }
 
 // WriteFile is like WriteFiles, but writes one file.

@@ -11,7 +11,8 @@
 //   - Every IP address is local, and the harness answers the DNS queries. Each name gets an address of its own, so a
 //     connection shows which name the program looked up.
 //   - An nftables rule (tproxy) gives each new TCP connection to one listener of the harness, unless the program itself
-//     listens there. The connection keeps its addresses, and the harness holds the other end of the program's socket.
+//     listens there. The connection keeps its addresses, and the harness holds the other end of the program's socket. Without
+//     tproxy, NAT does the same, and the harness asks the kernel for the address that was dialed.
 //   - The harness reads the client's first bytes, and passes the socket on according to their protocol.
 //
 // No time limit takes part in that decision. A client that waits for its server to speak first is known by its port

@@ -1,6 +1,7 @@
 package isolate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,7 +27,7 @@ func (k *keeper) do(q inside.Request, fds ...int) error {
 
 func (k *keeper) mountImage(image *Image) error {
 	if err := k.do(inside.Request{Image: &inside.ImageRequest{Folder: image.Folder, Layer: image.Layer, Hostname: image.Hostname}}); err != nil {
-		return fmt.Errorf("%w; an image needs Linux 5.11 or newer with overlayfs, and without isolate the container engine runs it", err)
+		return fmt.Errorf("%w; an unpacked image needs Linux 5.11 or newer with overlayfs", err)
 	}
 	return image.mountAll(k)
 }
@@ -48,7 +49,19 @@ func (k *keeper) findProgram(program, dir, searchPath string) (string, error) {
 }
 
 func startVolumeKeeper(ctx context.Context, o Options) (*keeper, error) {
-	return spawnKeeper(ctx, o, true)
+	return spawnKeeper(ctx, o, overlays)
+}
+
+// startChrootKeeper returns a keeper that can mount more folders at any time, and whose programs cannot.
+func startChrootKeeper(ctx context.Context, o Options) (*keeper, error) {
+	k, err := spawnKeeper(ctx, o, overlays)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(k.mountImage(o.Image), k.do(inside.Request{WithholdsCapabilities: true})); err != nil {
+		return nil, errors.Join(err, k.close())
+	}
+	return k, nil
 }
 
 func (k *keeper) mountVolume(l layer, earlierLayer string) error {

@@ -23,7 +23,8 @@ import (
 // keeper is the harness's side of the process that holds the namespaces.
 type keeper struct {
 	process *proc.Process
-	hasIPv6 bool
+	// usesNAT means that the kernel lacks tproxy.
+	hasIPv6, usesNAT bool
 	// mysqlSocket is nil if the machine lacks the folder of MySQL's Unix socket. The namespace closes it.
 	mysqlSocket *net.UnixListener
 
@@ -31,8 +32,27 @@ type keeper struct {
 	channel *inside.Channel
 }
 
+// duty is a set of things that a keeper provides.
+type duty int
+
+const (
+	network duty = 1 << iota
+	overlays
+)
+
+func (d duty) namespacesAndCapabilities() (cloneFlags uintptr, capabilities []uintptr) {
+	cloneFlags, capabilities = unix.CLONE_NEWUSER|unix.CLONE_NEWNS, []uintptr{unix.CAP_SYS_ADMIN}
+	if d&network != 0 {
+		cloneFlags, capabilities = cloneFlags|unix.CLONE_NEWNET, append(capabilities, unix.CAP_NET_ADMIN, unix.CAP_NET_BIND_SERVICE)
+	}
+	if d&overlays != 0 { // the kernel changes an overlay's files with the rights of whoever has mounted it
+		cloneFlags, capabilities = cloneFlags|unix.CLONE_NEWUTS, append(capabilities, unix.CAP_SYS_CHROOT, unix.CAP_DAC_OVERRIDE, unix.CAP_FOWNER, unix.CAP_CHOWN)
+	}
+	return cloneFlags, capabilities
+}
+
 // spawnKeeper returns a keeper that has prepared nothing yet.
-func spawnKeeper(ctx context.Context, o Options, mountsOverlays bool) (*keeper, error) {
+func spawnKeeper(ctx context.Context, o Options, duties duty) (*keeper, error) {
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("make a socket for the keeper of a namespace: %w", err)
@@ -41,7 +61,7 @@ func spawnKeeper(ctx context.Context, o Options, mountsOverlays bool) (*keeper, 
 	if k.channel, err = inside.NewChannel(pair[0]); err != nil {
 		return nil, errors.Join(err, keepersEnd.Close())
 	}
-	k.process, err = startInNewNamespaces(ctx, o, keepersEnd, mountsOverlays)
+	k.process, err = startInNewNamespaces(ctx, o, keepersEnd, duties)
 	_ = keepersEnd.Close() // so that a read fails when the keeper has exited
 	if err != nil {
 		return nil, errors.Join(err, k.channel.Close())
@@ -50,7 +70,11 @@ func spawnKeeper(ctx context.Context, o Options, mountsOverlays bool) (*keeper, 
 }
 
 func startKeeper(ctx context.Context, o Options) (*keeper, error) {
-	k, err := spawnKeeper(ctx, o, o.Image != nil)
+	duties := network
+	if o.Image != nil {
+		duties |= overlays
+	}
+	k, err := spawnKeeper(ctx, o, duties)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +94,7 @@ func startKeeper(ctx context.Context, o Options) (*keeper, error) {
 	if err != nil {
 		return nil, errors.Join(cmp.Or(ctx.Err(), err), k.close())
 	}
-	k.hasIPv6 = r.HasIPv6
+	k.hasIPv6, k.usesNAT = r.HasIPv6, r.UsesNAT
 	return k, nil
 }
 
@@ -88,18 +112,14 @@ func unixListener(fd int) (*net.UnixListener, error) {
 // startInNewNamespaces starts the keeper. Users and groups keep their numbers, so a program does not take itself for
 // root. Only root may map other users than itself, and it needs them to read their files. Any other user gets the ids
 // of the image's user.
-func startInNewNamespaces(ctx context.Context, o Options, socket *os.File, mountsOverlays bool) (*proc.Process, error) {
+func startInNewNamespaces(ctx context.Context, o Options, socket *os.File, duties duty) (*proc.Process, error) {
 	argv, env := o.SelfCommand(KeeperRole)
 	env = append(env, inside.EnvVar+"=1")
 	start := func(users, groups []syscall.SysProcIDMap) (*proc.Process, error) {
 		return proc.Start(ctx, proc.Spec{Name: "the keeper of a namespace", Argv: argv, Env: append(os.Environ(), env...), Guard: o.Guard, Launch: func(cmd *exec.Cmd) error {
 			cmd.ExtraFiles = []*os.File{socket}
 			a := cmd.SysProcAttr
-			a.Cloneflags, a.AmbientCaps = unix.CLONE_NEWUSER|unix.CLONE_NEWNET|unix.CLONE_NEWNS, []uintptr{unix.CAP_NET_ADMIN, unix.CAP_SYS_ADMIN}
-			if mountsOverlays { // the kernel changes an overlay's files with the rights of whoever has mounted it
-				a.Cloneflags |= unix.CLONE_NEWUTS
-				a.AmbientCaps = append(a.AmbientCaps, unix.CAP_SYS_CHROOT, unix.CAP_DAC_OVERRIDE, unix.CAP_FOWNER, unix.CAP_CHOWN)
-			}
+			a.Cloneflags, a.AmbientCaps = duties.namespacesAndCapabilities()
 			a.UidMappings, a.GidMappings, a.GidMappingsEnableSetgroups = users, groups, len(groups) > 1 || len(groups) == 1 && groups[0].Size > 1
 			return cmd.Start()
 		}})
@@ -146,7 +166,7 @@ func cannotIsolateError(r inside.Reply, setting func(name string) string) error 
 	case r.Errno == unix.ENOSPC:
 		fix = "raise the sysctl " + limit + " (now " + setting(limit) + ") and user.max_net_namespaces"
 	case !isDenied && r.FailedStep == inside.StepRedirect:
-		fix = "run `sudo modprobe -a nf_tables nft_socket nft_tproxy`"
+		fix = "run `sudo modprobe -a nf_tables nft_socket nft_tproxy`, or else `sudo modprobe -a nf_tables nft_chain_nat nft_redir`"
 	}
 	return fmt.Errorf("this machine cannot isolate a process, because outboxtest cannot %s (%s): %s; or do without isolate, and hand over the addresses with env",
 		r.FailedStep, r.Failure, fix)

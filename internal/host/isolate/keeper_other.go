@@ -6,14 +6,15 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/netip"
 	"os/exec"
 	"syscall"
 )
 
 // keeper exists only on Linux.
 type keeper struct {
-	hasIPv6     bool
-	mysqlSocket *net.UnixListener
+	hasIPv6, usesNAT bool
+	mysqlSocket      *net.UnixListener
 }
 
 func noNamespacesError() error {
@@ -26,11 +27,16 @@ func (*keeper) replaceSocket(_, _ string, _ syscall.RawConn) error { return noNa
 func (*keeper) replaceWithTransparentSocket(_, _ string, _ syscall.RawConn) error {
 	return noNamespacesError()
 }
+func (*keeper) undoNAT(socket *net.TCPConn) netip.AddrPort { return localAddrOf(socket) }
+func (*keeper) dialOwnListener(context.Context, netip.AddrPort) (net.Conn, error) {
+	return nil, noNamespacesError()
+}
 func (*keeper) listeningPorts() []int { return nil }
 func (*keeper) close() error          { return nil }
 
 func rootIn(layer string) string                                  { return layer }
 func startVolumeKeeper(context.Context, Options) (*keeper, error) { return nil, noNamespacesError() }
+func startChrootKeeper(context.Context, Options) (*keeper, error) { return nil, noNamespacesError() }
 func (*keeper) bind(_, _ string) error                            { return noNamespacesError() }
 func (*keeper) writeFiles(map[string]string) error                { return noNamespacesError() }
 func (*keeper) findProgram(_, _, _ string) (string, error)        { return "", noNamespacesError() }

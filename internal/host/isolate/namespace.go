@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"os/exec"
 	"slices"
 	"strconv"
@@ -76,7 +77,7 @@ func (n *Namespace) listen(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := n.serve(listener, n.router.route); err != nil {
+		if err := n.serve(listener, n.route); err != nil {
 			return err
 		}
 	}
@@ -91,6 +92,28 @@ func (n *Namespace) serve(listener net.Listener, handle func(net.Conn, *backlog.
 	n.listeners = append(n.listeners, listener)
 	n.router.goroutines.Go(func() { n.router.serve(listener, handle) })
 	return nil
+}
+
+// route takes a connection from the listener that gets them all.
+func (n *Namespace) route(accepted net.Conn, task *backlog.Task) {
+	socket := accepted.(*net.TCPConn)
+	if !n.keeper.usesNAT {
+		n.router.route(socket, localAddrOf(socket), task)
+		return
+	}
+	dialed := n.keeper.undoNAT(socket)
+	own, err := n.keeper.dialOwnListener(n.router.ctx, dialed)
+	if err != nil {
+		n.router.route(socket, dialed, task)
+		return
+	}
+	task.End()
+	n.router.forward(socket, nil, func(context.Context) (net.Conn, error) { return own, nil })
+}
+
+func localAddrOf(socket *net.TCPConn) netip.AddrPort {
+	local := socket.LocalAddr().(*net.TCPAddr).AddrPort()
+	return netip.AddrPortFrom(local.Addr().Unmap(), local.Port())
 }
 
 // forwardToMySQL leads a client of the Unix socket to a TCP address in the namespace. The proxies need a TCP socket to inject their faults.

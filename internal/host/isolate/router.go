@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 	"sync"
@@ -76,12 +77,10 @@ func (r *router) serve(listener net.Listener, handle func(net.Conn, *backlog.Tas
 }
 
 // route ends the task before anything that may last as long as the connection.
-func (r *router) route(accepted net.Conn, task *backlog.Task) {
-	socket := accepted.(*net.TCPConn)
+func (r *router) route(socket *net.TCPConn, dialed netip.AddrPort, task *backlog.Task) {
 	keepOpen := context.AfterFunc(r.ctx, func() { _ = socket.Close() })
 	defer keepOpen()
-	dialed := socket.LocalAddr().(*net.TCPAddr).AddrPort()
-	a := Attempt{Host: r.names.hostOf(dialed.Addr().Unmap()), Port: int(dialed.Port())}
+	a := Attempt{Host: r.names.hostOf(dialed.Addr()), Port: int(dialed.Port())}
 	client, isOpen := r.plainTextOf(socket, a, task)
 	if !isOpen || r.tryDestination(a, client) || r.tryService(a, client, task) {
 		return

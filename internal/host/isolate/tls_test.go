@@ -39,7 +39,7 @@ func TestAClientThatIsOfferedTLSIsWorkOnlyWhileItWaitsForTheRouter(t *testing.T)
 		if isKnownByAddress {
 			r.routes.Destinations = []Destination{{UsualAddr: socket.LocalAddr().String(), HandOver: func(net.Conn) { look() }}}
 		}
-		r.route(socket, r.backlog.Begin())
+		r.route(socket.(*net.TCPConn), localAddrOf(socket.(*net.TCPConn)), r.backlog.Begin())
 		_ = socket.Close()
 		if hadWork != isKnownByAddress {
 			t.Errorf("the address names the server: %v; the client counted as work: %v", isKnownByAddress, hadWork)

@@ -21,9 +21,13 @@ func (in *Init) ownersDatabase() hints.DatabaseServer {
 // describeOwnersDatabase begins again with the keys under database. A setting counts as not reproduced until a server has taken it.
 func (in *Init) describeOwnersDatabase() {
 	d, server := &in.Draft.Manifest.Database, in.ownersDatabase()
-	*d = manifest.DatabaseServer{Kind: d.Kind, Superuser: server.Superuser, NotReproduced: maps.Clone(server.WhyLeftOut)}
+	*d = manifest.DatabaseServer{Kind: d.Kind, Superuser: server.Superuser, NotReproduced: map[string]string{}}
+	maps.Copy(d.NotReproduced, server.WhyLeftOut)
 	for name := range server.Settings {
 		d.NotReproduced[name] = "init has not tried it"
+	}
+	if server.OwnImage != "" && in.Draft.Manifest.ServerImages[string(server.Kind)] == "" {
+		d.NotReproduced["the image "+server.OwnImage] = "without the key server-images, the server has only the extensions that are installed on this machine"
 	}
 	source := server.Source
 	if origin, file := in.originOfDump(); server.Version != "" && server.Kind == in.Database().Kind {
@@ -69,7 +73,7 @@ func (in *Init) NotReproduced(s *session.Session) []string {
 	if err != nil { // the caller learns of it when it writes the manifest
 		return nil
 	}
-	return append(manifest.NotReproduced(target, st.Database.Version()), st.DatabaseDifferences()...)
+	return append(manifest.NotReproduced(target, st.Database.Version()), st.Differences()...)
 }
 
 func (in *Init) takeWorkingSettings(ctx context.Context, st *stack.Stack, wanted map[string]string) error {

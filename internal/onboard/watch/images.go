@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
@@ -87,7 +89,9 @@ func (in *Init) UseImages(ctx context.Context) (lines []Proposed, err error) {
 		return nil, err
 	}
 	m := &in.Draft.Manifest
-	m.Isolate, in.untriedSchemas = true, in.Folder.Schemas
+	m.Isolate, m.Unpack, in.untriedSchemas = true, true, in.Folder.Schemas
+	in.Draft.Note("unpack", "Each image runs as a process of this machine, which gives it isolation, the clock that skips, and the lines of code.")
+	in.useServerImages(in.ServerImages())
 	for _, s := range in.Folder.SideServices {
 		if s.WhyLeftOut != "" || in.hasGivenServiceAt(s.Port) {
 			continue
@@ -100,6 +104,21 @@ func (in *Init) UseImages(ctx context.Context) (lines []Proposed, err error) {
 		lines = append(lines, Proposed{string(Service), s.Name, s.Source})
 	}
 	return lines, nil
+}
+
+// ServerImages returns the images of the compose file's database and brokers, by their kinds.
+func (in *Init) ServerImages() map[string]string { return maps.Clone(in.Folder.ServerImageByKind) }
+
+// UseDatabaseImage takes only the database from the compose file's image.
+func (in *Init) UseDatabaseImage() {
+	images := in.ServerImages()
+	maps.DeleteFunc(images, func(kind, _ string) bool { return !slices.Contains(databases.Kinds(), kind) })
+	in.useServerImages(images)
+}
+
+func (in *Init) useServerImages(imageByKind map[string]string) {
+	in.Draft.Manifest.ServerImages = imageByKind
+	in.Draft.Note("server-images", "The compose file runs these servers. Their programs run as processes of this machine, and each report names an image that cannot be used.")
 }
 
 func (in *Init) hasGivenServiceAt(port int) bool {
@@ -136,8 +155,9 @@ func (in *Init) shouldStartOver(f *Findings) bool {
 		return false
 	}
 	log := f.Failure.What + "\n" + strings.Join(f.Failure.Evidence, "\n")
-	if what := missingExtensionPattern.FindString(log); what != "" && in.Folder.DatabaseImage != "" {
-		return in.StartsOver(Lack{what, in.Folder.DatabaseImage})
+	kind := string(in.Database().Kind)
+	if what := missingExtensionPattern.FindString(log); what != "" && in.Folder.ServerImageByKind[kind] != in.Draft.Manifest.ServerImages[kind] {
+		return in.StartsOver(Lack{what, in.Folder.ServerImageByKind[kind]})
 	}
 	what := missingProgramPattern.FindString(log)
 	return what != "" && in.CanUseImages() && in.StartsOver(Lack{What: "on this machine, the service fails with: " + what})

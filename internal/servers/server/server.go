@@ -14,6 +14,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/host/clock"
 	"github.com/outboxtest/outboxtest/internal/host/engine"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/logcause"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
@@ -48,6 +49,8 @@ type Options struct {
 	// local process.
 	Engine *engine.Engine
 	Image  string
+	// Programs has the programs of a server that runs as a local process. It is nil for those of this machine.
+	Programs *isolate.Chroot
 	// Dir is an existing folder for the server's data and log.
 	Dir string
 	// BrokerClock is the target's clock, for a broker on this machine that follows it. It may be nil.

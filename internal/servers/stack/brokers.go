@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/driver"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/natsbroker"
@@ -47,7 +48,7 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 		Fix:    "leave out --broker container: then the broker runs on this machine, where it is installed; or give the URL of one",
 	}
 	if o.BrokerSource != Container || d.ServerURLScheme == "" && d.DefaultImage == "" { // the harness's own server needs no container
-		b, err := s.launchBroker(ctx, d, server.Options{Pool: o.BrokerPool})
+		b, err := s.startLocalBroker(ctx, d, o.BrokerPool)
 		if err == nil || o.BrokerSource == Local || d.DefaultImage == "" || !errors.As(err, &missing) {
 			return b, err
 		}
@@ -58,6 +59,23 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 		return nil, missing
 	}
 	return b, nil
+}
+
+// startLocalBroker takes a pool that may be nil.
+func (s *Stack) startLocalBroker(ctx context.Context, d brokers.Descriptor, pool *server.Pool) (b broker.Broker, _ error) {
+	kind := string(d.Kind)
+	if s.images.wanted(kind) != s.options.ImageByKind[kind] { // the pool has the server with which the session began
+		pool = nil
+	}
+	start := func(programs *isolate.Chroot) (err error) {
+		b, err = s.launchBroker(ctx, d, server.Options{Pool: pool, Programs: programs})
+		return err
+	}
+	if !isAuto(s.options.BrokerSource) {
+		return s.launchBroker(ctx, d, server.Options{Pool: pool})
+	}
+	err := s.startPreferringImage(ctx, kind, d.DefaultImage, start)
+	return b, err
 }
 
 // connectToBroker connects to an external broker. A client gets no useful error from a port that expects TLS, so

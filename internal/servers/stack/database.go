@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/database/engines"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
@@ -25,16 +26,32 @@ func (s *Stack) startDatabase(ctx context.Context, kind databases.Kind, dir stri
 	if kind != o.DatabaseKind {
 		o.DatabaseVersion = ""
 	}
-	return engines.Of(kind).Start(ctx, database.Options{
+	options := database.Options{
 		Options: server.Options{Dir: dir, Image: o.DatabaseImage, MaxLogBytes: o.MaxLogBytes, Guard: o.Guard, RunID: o.RunID},
 		Kind:    kind, URLOrStartMethod: o.DatabaseSource, BinDir: o.DatabaseBinDir, Version: o.DatabaseVersion, Settings: settings, Clock: s.Clock, FindEngine: s.containerEngine,
-	}, o.DatabaseSeeds)
+	}
+	if !isAuto(s.options.DatabaseSource) || o.DatabaseBinDir != "" {
+		return engines.Of(kind).Start(ctx, options, o.DatabaseSeeds)
+	}
+	var started database.Server
+	err := s.startPreferringImage(ctx, string(kind), databases.Of(kind).DefaultImage, func(programs *isolate.Chroot) (err error) {
+		// An attempt that fails leaves its files.
+		if options.Programs, options.Dir = programs, filepath.Join(dir, fmt.Sprintf("%.12s", programs.ID())); programs != nil {
+			err = makeServerDir(options.Dir)
+		}
+		if err == nil {
+			started, err = engines.Of(kind).Start(ctx, options, o.DatabaseSeeds)
+		}
+		return err
+	})
+	return started, err
 }
 
 // UseDatabase makes sure that the database server is of the given kind, and runs with a target's settings. Any other server is
 // replaced, and its data is lost. If the new server does not start, the old one stays. A server that was given by URL always stays.
 func (s *Stack) UseDatabase(ctx context.Context, kind databases.Kind, settings map[string]string) error {
-	if !s.Database.IsManaged() || kind == s.Database.Descriptor().Kind && maps.Equal(settings, s.targetSettings) {
+	fits := kind == s.Database.Descriptor().Kind && maps.Equal(settings, s.targetSettings) && !s.images.hasChanged(string(kind))
+	if fits || !s.Database.IsManaged() {
 		return nil
 	}
 	dir := filepath.Join(s.dir, string(kind)+"-"+rand.Text()[:8])
@@ -52,12 +69,12 @@ func (s *Stack) UseDatabase(ctx context.Context, kind databases.Kind, settings m
 	return previous.Close()
 }
 
-// DatabaseDifferences is [database.Imitator.Differences], or nil for a server that knows of none.
-func (s *Stack) DatabaseDifferences() []string {
+// Differences returns the images that the servers do not run from, and [database.Imitator.Differences].
+func (s *Stack) Differences() []string {
 	if imitator, ok := s.Database.(database.Imitator); ok {
-		return imitator.Differences()
+		return append(s.images.differences(), imitator.Differences()...)
 	}
-	return nil
+	return s.images.differences()
 }
 
 // makeServerDir creates a folder for the data of servers. PostgreSQL may run as another user, who must be able to

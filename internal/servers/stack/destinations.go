@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
-	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
@@ -19,7 +18,7 @@ func (s *Stack) UseDestination(ctx context.Context, name string, kind brokers.Ki
 	if running := s.destinations[key]; running != nil {
 		return running, nil
 	}
-	started, err := s.launchBroker(ctx, brokers.Of(kind), server.Options{})
+	started, err := s.startLocalBroker(ctx, brokers.Of(kind), nil)
 	if err != nil {
 		return nil, fmt.Errorf("start the destination %s: %w", name, err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/clock"
 
 	"github.com/outboxtest/outboxtest/internal/host/engine"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/database/engines"
@@ -70,6 +71,10 @@ type Options struct {
 	FindEngine func(ctx context.Context) (*engine.Engine, error)
 	// DatabaseImage and BrokerImage replace the official images.
 	DatabaseImage, BrokerImage string
+	// ImageByKind names the images whose programs run as local processes, unless another option chooses that server.
+	ImageByKind map[string]string
+	// OpenImage is needed only for those. Its result must share Dir, the seeds and the clock's folder. The caller closes it.
+	OpenImage func(ctx context.Context, name string) (*isolate.Chroot, error)
 	// Dir is the folder for the servers' data and logs. Start creates it and Close removes it. Empty means a new
 	// folder in TempDir.
 	Dir string
@@ -96,6 +101,7 @@ type Stack struct {
 	WhyRealClock string
 
 	options            Options
+	images             *serverImages
 	brokerImage        string      // empty unless the broker runs in a container
 	earlyStart         *earlyStart // nil once the broker has been asked for
 	dir                string
@@ -137,7 +143,7 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 	if !validRunID.MatchString(o.RunID) {
 		return nil, fmt.Errorf("the run id %q is not 1 to 24 lower-case letters and digits", o.RunID)
 	}
-	s := &Stack{options: o}
+	s := &Stack{options: o, images: newServerImages(o.ImageByKind)}
 	if err := s.createDataDir(); err != nil {
 		return nil, err
 	}
@@ -200,7 +206,7 @@ func (s *Stack) UseBroker(ctx context.Context, kind string) error {
 	} else if err := s.awaitEarlyBroker(ctx); err != nil {
 		return err
 	}
-	if s.Broker != nil && s.Broker.Descriptor().Kind == brokers.Kind(kind) {
+	if s.Broker != nil && s.Broker.Descriptor().Kind == brokers.Kind(kind) && !s.images.hasChanged(kind) {
 		return nil
 	}
 	if s.Broker != nil {
@@ -221,7 +227,7 @@ func (s *Stack) UseOwnBroker(ctx context.Context) error {
 	if shared.TakeOver() {
 		return nil
 	}
-	own, err := s.launchBroker(ctx, shared.Descriptor(), server.Options{})
+	own, err := s.startLocalBroker(ctx, shared.Descriptor(), nil)
 	if err != nil {
 		return fmt.Errorf("start a broker for one job alone: %w", err)
 	}

@@ -33,6 +33,8 @@ type Descriptor struct {
 	DefaultPort string
 	// DefaultImage is the container image that the harness runs by default.
 	DefaultImage string
+	// CanBeUnpacked means that the server's programs can come from an image, and run as processes of this machine.
+	CanBeUnpacked bool
 	// Compose describes how to recognize this broker in a Docker Compose file.
 	Compose Compose
 	// Opening describes how to recognize a connection to this broker.

@@ -26,7 +26,7 @@ const maxAMQPNameLength = 255
 
 func rabbitMQDescriptor() Descriptor {
 	return Descriptor{
-		Kind: RabbitMQ, DisplayName: "RabbitMQ", ServerURLScheme: "amqp", ClientURLScheme: "amqp", DefaultPort: "5672", DefaultImage: "rabbitmq:3.13",
+		Kind: RabbitMQ, DisplayName: "RabbitMQ", ServerURLScheme: "amqp", ClientURLScheme: "amqp", DefaultPort: "5672", DefaultImage: "rabbitmq:3.13", CanBeUnpacked: true,
 		WordForTopic: "the name of an exchange", CheckTopic: CheckAMQPName,
 		HasExchanges: true, HasVirtualHosts: true, HasDeadLetters: true, HoldsWithoutTimer: true,
 		DefaultRefusals: []faults.Refusal{Nack, ChannelClosed, Return, Blocked}, PoisonRefusal: TooLarge, Refusals: rabbitMQRefusals,

@@ -30,7 +30,7 @@ const (
 func redisDescriptor() Descriptor {
 	const sideServiceFlags = " --bind 127.0.0.1 --port {{.Port}} --dir {{.Files}}"
 	return Descriptor{
-		Kind: Redis, DisplayName: "Redis", ClientURLScheme: "redis", DefaultPort: "6379", DefaultImage: "redis:7",
+		Kind: Redis, DisplayName: "Redis", ClientURLScheme: "redis", DefaultPort: "6379", DefaultImage: "redis:7", CanBeUnpacked: true,
 		WordForTopic: "a key or a channel", CheckTopic: checkRedisTopic,
 		ConnectsOnDemand: true, MayBeCache: true, HasDeadLetters: true, HoldsWithoutTimer: true,
 		Opening:         Opening{Starts: []string{"*", "PING\r\n"}},

@@ -60,6 +60,7 @@ func checkTarget(t Target, f *problemList) {
 	checkSetup(t, f)
 	checkSchema(t, f)
 	checkDatabase(t.Manifest, f)
+	checkImages(t.Manifest, f)
 	checkBroker(t.Broker, f)
 	checkAnswer(t, f)
 	checkDestinations(t, f)

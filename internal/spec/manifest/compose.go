@@ -77,7 +77,7 @@ func fillProcessFromComposeFile(t *Target, role string, p *Process, needsPort bo
 }
 
 func (m Manifest) composeService(file *compose.File, role, name string) (compose.Service, error) {
-	if !m.Isolate {
+	if !m.Unpack {
 		s, err := file.Service(name, databases.Of(m.Database.Kind).Dialect, m.Broker.Kind)
 		s.Deployment = compose.Deployment{} // the engine runs each container by itself
 		return s, err

@@ -5,17 +5,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
-// RunsFromImage reports whether a process runs from the files of its image as a process of this machine. Without isolate, the
+// RunsFromImage reports whether a process runs from the files of its image as a process of this machine. Without unpack, the
 // container engine runs it.
-func RunsFromImage(m Manifest, p Process) bool { return m.Isolate && p.InContainer() }
+func RunsFromImage(m Manifest, p Process) bool { return m.Unpack && p.InContainer() }
 
 // RunsInEngine reports whether the container engine runs a process.
-func RunsInEngine(m Manifest, p Process) bool { return !m.Isolate && p.InContainer() }
+func RunsInEngine(m Manifest, p Process) bool { return !m.Unpack && p.InContainer() }
 
-// DeploymentOf returns the zero value unless the container comes from a compose file, and runs in isolation.
+// DeploymentOf returns the zero value unless the container comes from a compose file, and is unpacked.
 func DeploymentOf(c Container) compose.Deployment { return c.deployment }
 
 // MigrationOf returns the migration command as a process.
@@ -32,8 +35,26 @@ func HasMigration(s Schema) bool { return len(s.Run) > 0 || MigrationOf(s).InCon
 
 func checkMigrationImage(t Target, key string, s Schema, f *problemList) {
 	p := MigrationOf(s)
-	if checkContainer(t, key, p, f); p.InContainer() && !t.Isolate {
-		f.add(key, "a migration runs from an image only in isolation; write isolate: true, or a command of this machine")
+	if checkContainer(t, key, p, f); p.InContainer() && !t.Unpack {
+		f.add(key, "a migration runs only from an unpacked image; write unpack: true, or a command of this machine")
+	}
+}
+
+// ServerImageKinds returns the keys that [Manifest.ServerImages] may have.
+func ServerImageKinds() []string {
+	return append(databases.Kinds(), slices.DeleteFunc(brokers.Kinds(), func(kind string) bool { return !brokers.Of(kind).CanBeUnpacked })...)
+}
+
+func checkImages(m Manifest, f *problemList) {
+	if m.Unpack && !m.Isolate {
+		f.add("unpack", "an unpacked image needs a network of its own; write isolate: true too")
+	}
+	for _, kind := range slices.Sorted(maps.Keys(m.ServerImages)) {
+		key := yamlfile.JoinKey("server-images", kind)
+		if !slices.Contains(ServerImageKinds(), kind) {
+			f.add(key, "outboxtest cannot run a server of the kind %q from its image; %s", kind, yamlfile.SuggestName(kind, ServerImageKinds()))
+		}
+		requireNonBlank(f, key, m.ServerImages[kind], "the name of an image")
 	}
 }
 

@@ -37,13 +37,17 @@ event: {order: 'body:$.order', id: 'header:Id'}`} {
 	return Load(filepath.Join(dir, "outbox.yaml"))
 }
 
-const marketServices = "isolate: true\nservices: {cache: {compose: compose.yaml, service: cache}, store: {compose: compose.yaml, service: store}}"
+const unpacked = "isolate: true\nunpack: true"
 
-func TestAnIsolatedServiceKeepsItsAddresses(t *testing.T) {
+const marketServices = unpacked + "\nservices: {cache: {compose: compose.yaml, service: cache}, store: {compose: compose.yaml, service: store}}"
+
+func TestAnUnpackedServiceKeepsItsAddresses(t *testing.T) {
+	const inEngine = "postgres://{{urlquery .Database.User}}:{{urlquery .Database.Password}}@{{.Database.Host}}:{{.Database.Port}}/{{.Database.Name}} redis://:secret@cache"
 	for keys, want := range map[string]string{
-		"isolate: true": "postgres://market:secret@db/market redis://cache",
+		unpacked:        "postgres://market:secret@db/market redis://cache",
 		marketServices:  "postgres://market:secret@db/market redis://:secret@cache",
-		"":              "postgres://{{urlquery .Database.User}}:{{urlquery .Database.Password}}@{{.Database.Host}}:{{.Database.Port}}/{{.Database.Name}} redis://:secret@cache",
+		"":              inEngine,
+		"isolate: true": inEngine, // as in the releases before the key unpack
 	} {
 		target, err := loadMarket(t, marketCompose, keys)
 		if got := target.App.Env["DATABASE_URL"] + " " + target.App.Env["CACHE_URL"]; err != nil || got != want {
@@ -54,12 +58,25 @@ func TestAnIsolatedServiceKeepsItsAddresses(t *testing.T) {
 
 func TestAMigrationFromAnImage(t *testing.T) {
 	const schema = "schema: {compose: compose.yaml, service: migrate}"
-	target, err := loadMarket(t, marketCompose, schema+"\nisolate: true")
+	target, err := loadMarket(t, marketCompose, schema+"\n"+unpacked)
 	if p := MigrationOf(target.Schema); err != nil || fmt.Sprint(p.Start, p.Dir, filepath.Base(p.Dockerfile)) != "[up]/dbDockerfile" {
 		t.Errorf("the migration is %+v, %v", p, err)
 	}
-	if _, err := loadMarket(t, marketCompose, schema); err == nil || !strings.Contains(err.Error(), "only in isolation") {
-		t.Errorf("without isolate: %v", err)
+	if _, err := loadMarket(t, marketCompose, schema); err == nil || !strings.Contains(err.Error(), "only from an unpacked image") {
+		t.Errorf("without unpack: %v", err)
+	}
+}
+
+func TestTheKeysOfImagesAreChecked(t *testing.T) {
+	for keys, want := range map[string]string{
+		"unpack: true":                      "write isolate: true too",
+		"server-images: {nats: 'nats:2'}":   `cannot run a server of the kind "nats"`,
+		"server-images: {redis: ' '}":       "the name of an image",
+		"server-images: {rabbitmq: 'mq:4'}": "<nil>",
+	} {
+		if _, err := loadMarket(t, marketCompose, keys); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s gives %v, want %s", keys, err, want)
+		}
 	}
 }
 

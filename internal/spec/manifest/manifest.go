@@ -21,6 +21,11 @@ type Manifest struct {
 	// Isolate runs each of the target's processes in a network of its own, in which the addresses and logins that
 	// the program uses by itself lead to the trial's servers. See docs/guides/isolate.md.
 	Isolate bool `yaml:"isolate,omitempty"`
+	// Unpack runs each image as a process of this machine, and not in the container engine. It needs Isolate. See
+	// docs/guides/containers.md.
+	Unpack bool `json:",omitempty" yaml:"unpack,omitempty"`
+	// ServerImages is a map from a kind of database or broker to the image that has its programs. They run as processes of this machine.
+	ServerImages map[string]string `json:",omitempty" yaml:"server-images,omitempty"`
 	// TLS makes the proxies offer TLS beside plain text, with an authority that only the target's processes trust. See
 	// docs/guides/tls.md.
 	TLS bool `yaml:"tls,omitempty"`

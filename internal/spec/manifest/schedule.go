@@ -36,7 +36,7 @@ func checkSchedule(t Target, f *problemList) {
 		return
 	}
 	if RunsInEngine(t.Manifest, r.Process) {
-		f.add(key, "outboxtest cannot schedule a container; run its command on this machine with start, or write isolate: true")
+		f.add(key, "outboxtest cannot schedule a container; run its command on this machine with start, or write unpack: true")
 	}
 	if r.Ready != (Ready{}) {
 		f.add("relay.ready", "a scheduled command works once and exits, so it is never ready; leave the key out")

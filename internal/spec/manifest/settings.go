@@ -89,7 +89,7 @@ func forEachSettingsUser(m *Manifest, visit func(settingsUser)) {
 		}
 	}
 	role := func(key string, p *Process) {
-		visit(settingsUser{key, &p.Settings, &p.Env, m.Isolate})
+		visit(settingsUser{key, &p.Settings, &p.Env, m.Isolate && !RunsInEngine(*m, *p)})
 		commands(key+".beside", p.Beside, m.Isolate)
 	}
 	commands("build", m.Build, false)

@@ -2,9 +2,11 @@ package session
 
 import (
 	"context"
+	"errors"
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/host/engine"
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 )
 
 // LazyEngine connects to the container engine when a server or a role first needs it.
@@ -20,6 +22,9 @@ type LazyEngine struct {
 func (l *LazyEngine) Connect(ctx context.Context) (*engine.Engine, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if outer.IsInside() {
+		return nil, errors.New("the outer container has no container engine, and runs only unpacked images")
+	}
 	if l.engine == nil {
 		e, err := engine.Connect(ctx, l.Options)
 		if err != nil {

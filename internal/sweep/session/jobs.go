@@ -149,6 +149,7 @@ func (s *Session) EnsureServersFor(ctx context.Context, target targets.Target) e
 	if key, settings := manifest.DatabaseSettings(target.Manifest); len(settings) > 0 {
 		// Only a server of the target's kind knows the names of its settings.
 		if st, kind := s.Stacks[0], databases.Of(target.Database.Kind).Kind; st.Database.Descriptor().Kind != kind {
+			st.UseImages(target.ServerImages)
 			if err := st.UseDatabase(ctx, kind, nil); err != nil {
 				return err
 			}
@@ -162,6 +163,7 @@ func (s *Session) EnsureServersFor(ctx context.Context, target targets.Target) e
 
 // fitStack replaces those of a job's servers that do not fit the target.
 func fitStack(ctx context.Context, st *stack.Stack, target targets.Target, brokerKind string) error {
+	st.UseImages(target.ServerImages)
 	_, settings := manifest.DatabaseSettings(target.Manifest)
 	if err := st.UseDatabase(ctx, databases.Of(target.Database.Kind).Kind, settings); err != nil {
 		return err

@@ -94,6 +94,7 @@ type Session struct {
 	spares              *spareStacks
 	ports               *trial.Ports
 	containers          *trial.Containers
+	serverImages        *serverImages
 	builds              *buildCache
 	watchedRoutes       *sweep.Routes
 	watchedSchema       watchedSchema
@@ -120,7 +121,7 @@ func Open(ctx context.Context, o Options) (s *Session, err error) {
 		}
 	}
 	s = &Session{Options: o, Engine: &LazyEngine{}, spares: &spareStacks{}, ports: trial.NewPortPool(), builds: &buildCache{succeededBuildKeys: map[string]bool{}}}
-	s.containers = trial.NewContainers(s.Engine.Connect)
+	s.containers, s.serverImages = trial.NewContainers(s.Engine.Connect), &serverImages{resultByName: map[string]openedImage{}}
 	defer func() {
 		if err != nil {
 			s, err = nil, errors.Join(err, s.Close())
@@ -156,6 +157,7 @@ func (s *Session) startStacks(ctx context.Context) error {
 	if !s.Options.RealClock {
 		shared.InstallClock = sync.OnceValues(func() (*clock.Library, error) { return s.installClock(ctx) })
 	}
+	shared.OpenImage = s.imageOpener(shared.InstallClock)
 	var started atomic.Int64
 	s.startStack = func(ctx context.Context, brokerKind string) (*stack.Stack, error) {
 		i, o := started.Add(1)-1, shared
@@ -209,7 +211,7 @@ func (s *Session) Close() error {
 	}
 	s.classArchives.Close()
 	stacks := slices.Concat(s.Stacks, s.spares.stacks)
-	errs := []error{parallel.All(len(stacks), func(i int) error { return stacks[i].Close() }), s.containers.Close(), s.Engine.close()}
+	errs := []error{parallel.All(len(stacks), func(i int) error { return stacks[i].Close() }), s.serverImages.close(), s.containers.Close(), s.Engine.close()}
 	s.Stacks, s.spares.stacks = nil, nil
 	if s.Guard != nil {
 		errs = append(errs, s.Guard.Close())

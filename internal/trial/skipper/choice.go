@@ -48,7 +48,7 @@ func WhyTargetNeedsRealClock(t targets.Target) string {
 		return "the target runs in the harness's own binary"
 	case len(t.Go) > 0 && !follow.IsSupported:
 		return "the harness's own binary cannot follow the clock on this system, or with its version of Go"
-	case !t.Isolate && slices.ContainsFunc(processes, targets.Process.InContainer):
+	case slices.ContainsFunc(processes, func(p targets.Process) bool { return manifest.RunsInEngine(t.Manifest, p) }):
 		return "a part of the target runs in a container"
 	case t.Relay.Debezium.IsSet():
 		return "Kafka Connect depends on the broker's clock"

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/goclock"
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -36,7 +37,9 @@ func Build(ctx context.Context, target targets.Target, guard *proc.Guard, dir st
 			Name: fmt.Sprintf("build[%d]", i), Argv: c.Run, Dir: target.CommandDir(c), Env: buildEnvironment(c.Env), Guard: guard,
 			LogPath: filepath.Join(dir, fmt.Sprintf("build-%d.log", i)), Secrets: manifest.SecretsOf(target).Forms(),
 		}
-		if target.Clock != manifest.ClockReal && tryBuildOnClock(ctx, s) != nil {
+		if _, err := s.Program(); err != nil && outer.IsInside() {
+			s = outer.OnHost(s)
+		} else if target.Clock != manifest.ClockReal && tryBuildOnClock(ctx, s) != nil {
 			continue
 		}
 		if err := runCommand(ctx, StageBuild, s, 0); err != nil {

@@ -38,7 +38,7 @@ func NewContainers(connect func(ctx context.Context) (*engine.Engine, error)) *C
 // prepareImage checks, before the first trial, that a container engine is available and that the role's image can
 // be built.
 func (l *Launcher) prepareImage(ctx context.Context, role string, config targets.Container) error {
-	if l.Target.Isolate {
+	if l.Target.Unpack {
 		_, err := l.Containers.unpack(ctx, l.Target, role, config)
 		return err
 	}
@@ -58,20 +58,16 @@ func (c *Containers) ensureImage(ctx context.Context, target targets.Target, rol
 	if config.Dockerfile == "" {
 		return config.Image, nil
 	}
-	e, err := c.connectToEngine(ctx)
+	build, err := c.builder(ctx, target)
 	if err != nil {
 		return "", fmt.Errorf("build the image of %s: %w", role, err)
 	}
 	dir, file := target.BuildFolder(config)
-	key := fmt.Sprintf("%q %q %q %q %t", dir, file, config.Stage, config.Arguments, target.Isolate) // fmt prints a map in the order of its keys
+	key := fmt.Sprintf("%q %q %q %q %t", dir, file, config.Stage, config.Arguments, target.Unpack) // fmt prints a map in the order of its keys
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.imageNameByBuildInputs[key] != "" {
 		return c.imageNameByBuildInputs[key], nil
-	}
-	build := e.Build
-	if target.Isolate { // the image has to keep its id, or each run would unpack it again
-		build = e.BuildWithCache
 	}
 	name, err := build(ctx, engine.Dockerfile{Dir: dir, File: filepath.FromSlash(file), Args: config.Arguments, Stage: config.Stage})
 	if err != nil {
@@ -85,6 +81,18 @@ func (c *Containers) ensureImage(ctx context.Context, target targets.Target, rol
 	}
 	c.imageNameByBuildInputs[key] = name
 	return name, nil
+}
+
+func (c *Containers) builder(ctx context.Context, target targets.Target) (func(context.Context, engine.Dockerfile) (string, error), error) {
+	if !target.Unpack {
+		e, err := c.connectToEngine(ctx)
+		return e.Build, err
+	}
+	source, err := c.imageSource(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return source.BuildWithCache, nil // the image has to keep its id, or each run would unpack it again
 }
 
 // dockerBuildCommand returns the docker command with which a user can repeat the build. The command omits the values of

@@ -26,12 +26,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-const (
-	// clockDirInImage is not the clock's own path, because an entrypoint may empty /tmp.
-	clockDirInImage = "/.outboxtest-clock"
-	// defaultSearchPath is what an engine gives an image that has no PATH.
-	defaultSearchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-)
+// clockDirInImage is not the clock's own path, because an entrypoint may empty /tmp.
+const clockDirInImage = "/.outboxtest-clock"
 
 var notInHostnamePattern = lazyregexp.New(`[^A-Za-z0-9]+`)
 
@@ -76,7 +72,7 @@ func (l *Launcher) provideImage(ctx context.Context, in *Instance, name string) 
 // begin gives a spec the image's directory, variables and stop signal. It inherits nothing from this machine.
 func (p *imageProcess) begin(s *proc.Spec, dir string, env []string) {
 	s.Dir = path.Join("/", cmp.Or(dir, p.image.Dir))
-	s.Env = slices.Concat([]string{"PATH=" + defaultSearchPath, "HOME=" + p.user.Home, "HOSTNAME=" + p.hostname}, p.image.Env, env)
+	s.Env = slices.Concat([]string{"PATH=" + isolate.DefaultSearchPath, "HOME=" + p.user.Home, "HOSTNAME=" + p.hostname}, p.image.Env, env)
 	signal := strings.ToUpper(cmp.Or(p.config.StopSignal, p.image.StopSignal))
 	number, _ := strconv.Atoi(signal) // it may be a name
 	s.StopSignal = cmp.Or(syscall.Signal(number), unix.SignalNum("SIG"+strings.TrimPrefix(signal, "SIG")))

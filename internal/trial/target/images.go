@@ -1,6 +1,7 @@
 package target
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/host/rootfs"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/targets"
@@ -37,11 +39,32 @@ func (c *Containers) unpack(ctx context.Context, target targets.Target, key stri
 	if c == nil {
 		return nil, fmt.Errorf("run %s from an image: the job has no container engine", key)
 	}
-	begin := time.Now()
+	builtAt := time.Now()
 	name, err := c.ensureImage(ctx, target, key, config)
 	if err != nil {
 		return nil, err
 	}
+	if config.Dockerfile == "" {
+		builtAt = time.Time{}
+	}
+	image, err := c.unpackByName(ctx, name, builtAt)
+	if err != nil {
+		return nil, fmt.Errorf("run %s from an image: %w", key, err)
+	}
+	return image, nil
+}
+
+// UnpackServer pulls and unpacks the image of a server. It returns its folder and its variables.
+func (c *Containers) UnpackServer(ctx context.Context, name string) (folder string, env []string, _ error) {
+	image, err := c.unpackByName(ctx, name, time.Time{})
+	if err != nil {
+		return "", nil, err
+	}
+	return image.folder.Path, image.Env, nil
+}
+
+// unpackByName takes the time of the image's build if this session has built it, because a build from the cache has an older one.
+func (c *Containers) unpackByName(ctx context.Context, name string, builtAt time.Time) (*unpackedImage, error) {
 	c.store.mu.Lock()
 	defer c.store.mu.Unlock()
 	if image := c.store.imageByName[name]; image != nil {
@@ -49,17 +72,22 @@ func (c *Containers) unpack(ctx context.Context, target targets.Target, key stri
 	}
 	image, err := c.openImage(ctx, name)
 	if err != nil {
-		return nil, fmt.Errorf("run %s from an image: %w", key, err)
+		return nil, err
 	}
-	if image.sourcesAsOf = image.Created; config.Dockerfile != "" { // a build from the cache has an older time
-		image.sourcesAsOf = begin
-	}
-	c.store.imageByName[name] = image
+	image.sourcesAsOf, c.store.imageByName[name] = cmp.Or(builtAt, image.Created), image
 	return image, nil
 }
 
+// imageSource returns the engine, or in the outer container the command that has started it.
+func (c *Containers) imageSource(ctx context.Context) (engine.ImageSource, error) {
+	if outer.IsInside() {
+		return outer.HostImages{}, nil
+	}
+	return c.connectToEngine(ctx)
+}
+
 func (c *Containers) openImage(ctx context.Context, name string) (*unpackedImage, error) {
-	e, err := c.connectToEngine(ctx)
+	e, err := c.imageSource(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -68,17 +96,14 @@ func (c *Containers) openImage(ctx context.Context, name string) (*unpackedImage
 		return nil, err
 	}
 	if image.Architecture != "" && image.Architecture != runtime.GOARCH {
-		return nil, fmt.Errorf("%s is for %s, and this machine is %s: use an image for this machine, or leave out isolate", name, image.Architecture, runtime.GOARCH)
+		return nil, fmt.Errorf("%s is for %s, and this machine is %s: use an image for this machine, or leave out unpack", name, image.Architecture, runtime.GOARCH)
 	}
 	cache, err := rootfs.UserCache()
 	if err != nil {
 		return nil, err
 	}
 	cache.RemoveAfterCrash = e.RemoveFolderAfterCrash
-	image.folder, err = cache.Open(image.ID, func() (io.ReadCloser, error) {
-		e.Log().Info("unpacking an image", "image", name)
-		return e.Export(ctx, image.ID)
-	})
+	image.folder, err = cache.Open(image.ID, func() (io.ReadCloser, error) { return e.Export(ctx, image.ID) })
 	return image, err
 }
 
@@ -122,7 +147,7 @@ func (l *Launcher) containersByKey() map[string]targets.Container {
 
 // openVolumes gives the job empty volumes, and closes those of the job that had its servers before.
 func (l *Launcher) openVolumes(ctx context.Context) (err error) {
-	if !l.Target.Isolate || len(l.containersByKey()) == 0 {
+	if !l.Target.Unpack || len(l.containersByKey()) == 0 {
 		return nil
 	}
 	store, dir := &l.Containers.store, filepath.Join(l.ConfigFilesDir, "volumes")

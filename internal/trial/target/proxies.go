@@ -134,7 +134,7 @@ func (c *container) addProxy(board *wire.Board, name faults.Link, port, upstream
 		return addr, nil
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
 		return "", fmt.Errorf("the networks of the container engine do not end on this machine, as those of Docker Desktop and of engines elsewhere: "+
-			"a role in a container needs an engine on the same Linux machine as outboxtest: %w", err)
+			"write unpack: true and isolate: true, or use an engine on the same Linux machine as outboxtest: %w", err)
 	case !errors.Is(err, syscall.EADDRINUSE):
 		return "", err
 	}

@@ -24,6 +24,8 @@ type Request struct {
 	Find   *FindRequest
 	// Files has the contents to write into the image, by their paths.
 	Files map[string]string
+	// WithholdsCapabilities takes the place of Prepare in a keeper without a network. Its programs then inherit none.
+	WithholdsCapabilities bool
 
 	// These are for the keeper of the volumes. Lend is the path of a mount, of which the reply has a detached copy.
 	Volume        *VolumeRequest
@@ -60,9 +62,9 @@ type LaunchRequest struct {
 // Reply is the keeper's answer. The reply to a SocketRequest comes with the socket, and that to a
 // PrepareRequest may come with MySQL's Unix socket.
 type Reply struct {
-	PID     int
-	HasIPv6 bool
-	Path    string
+	PID              int
+	HasIPv6, UsesNAT bool
+	Path             string
 	// FailedStep is empty if the request succeeded.
 	FailedStep Step
 	Failure    string

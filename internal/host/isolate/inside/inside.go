@@ -10,3 +10,9 @@ const EnvVar = "OUTBOXTEST_KEEPER"
 
 // CatchAllPort is the port of the listener that gets every connection. No service wants it for itself.
 const CatchAllPort = 1
+
+// NoTproxyEnvVar names the variable that makes the keeper act as on a kernel without tproxy.
+const NoTproxyEnvVar = "OUTBOXTEST_NO_TPROXY"
+
+// DirectMark is the mark of a socket whose connections are not redirected, in a namespace that uses NAT.
+const DirectMark = 1

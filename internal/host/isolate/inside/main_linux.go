@@ -77,6 +77,8 @@ func (k *keeper) answer(q Request, received []int) (r Reply, sent []int) {
 		r.Path, err = k.image.findProgram(*q.Find)
 	case q.Files != nil:
 		err = k.image.writeFiles(q.Files)
+	case q.WithholdsCapabilities:
+		err = unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0)
 	case q.Volume != nil:
 		err = mountVolume(*q.Volume)
 	case q.Lend != "":
@@ -101,12 +103,16 @@ func prepare(q PrepareRequest, hasImage bool) Reply {
 	if err := makeAllAddressesLocal(unix.AF_INET); err != nil {
 		return FailedReply(StepNetwork, err)
 	}
-	if err := redirectConnections(ipv4(), q.OwnPort); err != nil {
-		return FailedReply(StepRedirect, err)
+	redirect, usesNAT := redirectByTproxy, os.Getenv(NoTproxyEnvVar) != "" || redirectByTproxy(ipv4(), q.OwnPort) != nil
+	if usesNAT {
+		if err := redirectByNAT(ipv4(), q.OwnPort); err != nil {
+			return FailedReply(StepRedirect, err)
+		}
+		redirect = redirectByNAT
 	}
 	// Many machines have IPv6 turned off, and no name leads to an IPv6 address.
 	hasIPv6 := KernelSetting("net.ipv6.conf.lo.disable_ipv6") == "0"
-	if hasIPv6 && redirectConnections(ipv6(), q.OwnPort) == nil {
+	if hasIPv6 && redirect(ipv6(), q.OwnPort) == nil {
 		_ = makeAllAddressesLocal(unix.AF_INET6)
 	}
 	// The program may listen on port 80, as in a container. No client gets a port below 61000 for its own end, because a
@@ -118,7 +124,7 @@ func prepare(q PrepareRequest, hasImage bool) Reply {
 			return FailedReply(StepUnshare, err)
 		}
 	}
-	return Reply{HasIPv6: hasIPv6}
+	return Reply{HasIPv6: hasIPv6, UsesNAT: usesNAT}
 }
 
 // KernelSetting returns the value of a sysctl, or "" if the kernel has none of that name.

@@ -61,19 +61,16 @@ func askKernel(protocol int, messages ...netlinkMessage) error {
 	return syscall.Errno(-int32(binary.NativeEndian.Uint32(answer[unix.SizeofNlMsghdr:])))
 }
 
-// ownAddr is a private address for the namespace. Some generators of ids, such as Sonyflake, derive a machine's number
+// OwnAddr is a private address for the namespace of a keeper. Some generators of ids, such as Sonyflake, derive a machine's number
 // from one, so two instances should not share it.
-func ownAddr() []byte {
-	pid := os.Getpid()
-	return []byte{10, 213, byte(pid >> 8), byte(pid)}
-}
+func OwnAddr(pid int) []byte { return []byte{10, 213, byte(pid >> 8), byte(pid)} }
 
 func configureLoopback() error {
 	return askKernel(unix.NETLINK_ROUTE,
 		netlinkMessage{kind: unix.RTM_NEWLINK, header: unix.IfInfomsg{Index: loopbackIndex, Flags: unix.IFF_UP, Change: unix.IFF_UP}},
 		netlinkMessage{
 			kind: unix.RTM_NEWADDR, flags: unix.NLM_F_CREATE, header: unix.IfAddrmsg{Family: unix.AF_INET, Prefixlen: 32, Index: loopbackIndex},
-			attributes: attribute(unix.IFA_LOCAL, ownAddr()),
+			attributes: attribute(unix.IFA_LOCAL, OwnAddr(os.Getpid())),
 		})
 }
 

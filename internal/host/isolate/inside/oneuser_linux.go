@@ -42,15 +42,18 @@ func ignoreUserChanges() error {
 	return nil
 }
 
-// dropCapabilities leaves an image's programs what root needs most in a container. Both reach only the user's own files.
+// dropCapabilities leaves an image's programs what root needs most in a container. That reaches only the user's own files.
+// Every program may listen at port 80, also where the sysctl for that is read-only.
 func dropCapabilities(hasImage bool) error {
-	var kept [2]unix.CapUserData
+	var mask uint32 = 1 << unix.CAP_NET_BIND_SERVICE
 	if hasImage {
 		if err := ignoreUserChanges(); err != nil {
 			return err
 		}
-		const mask = 1<<unix.CAP_SYS_CHROOT | 1<<unix.CAP_DAC_OVERRIDE
-		kept[0] = unix.CapUserData{Effective: mask, Permitted: mask, Inheritable: mask}
+		mask |= 1<<unix.CAP_SYS_CHROOT | 1<<unix.CAP_DAC_OVERRIDE
+	} else if KernelSetting("net.ipv4.ip_unprivileged_port_start") == "0" {
+		mask = 0
 	}
+	kept := [2]unix.CapUserData{{Effective: mask, Permitted: mask, Inheritable: mask}}
 	return unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &kept[0])
 }

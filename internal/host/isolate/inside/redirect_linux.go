@@ -2,6 +2,7 @@ package inside
 
 import (
 	"encoding/binary"
+	"os"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -28,7 +29,7 @@ type ipVersion struct {
 }
 
 func ipv4() ipVersion {
-	return ipVersion{unix.NFPROTO_IPV4, 16, []byte{127, 0, 0, 1}, [][]byte{{127}, ownAddr()}}
+	return ipVersion{unix.NFPROTO_IPV4, 16, []byte{127, 0, 0, 1}, [][]byte{{127}, OwnAddr(os.Getpid())}}
 }
 
 func ipv6() ipVersion {
@@ -36,7 +37,7 @@ func ipv6() ipVersion {
 	return ipVersion{unix.NFPROTO_IPV6, 24, loopback, [][]byte{loopback}}
 }
 
-// redirectConnections gives every new TCP connection to the harness's listener, except one by which the program reaches
+// redirectByTproxy gives every new TCP connection to the harness's listener, except one by which the program reaches
 // itself. In the words of nft(8), these are the rules for the first packet of a connection:
 //
 //	ip daddr 127.0.0.0/8 tcp dport OWN-PORT accept
@@ -44,39 +45,78 @@ func ipv6() ipVersion {
 //	tproxy to 127.0.0.1:1
 //
 // So payments.example:8080 is not the program itself, even if the program listens on port 8080 of all addresses.
-func redirectConnections(v ipVersion, ownPort int) error {
-	const name = "outboxtest\x00"
-	const portOffset, flagsOffset, syn, ack = 2, 13, 0x02, 0x10 // in the TCP header
+func redirectByTproxy(v ipVersion, ownPort int) error {
+	const flagsOffset, syn, ack = 13, 0x02, 0x10 // in the TCP header
+	isFirstPacket := slices.Concat(isTCP(), load(unix.NFT_PAYLOAD_TRANSPORT_HEADER, flagsOffset, 1), keepBits(syn|ack), equals([]byte{syn}))
+	hasOwnListener := slices.Concat(expression("socket", number(nftaSocketKey, nftSocketTransparent), number(nftaSocketDreg, unix.NFT_REG_1)), equals([]byte{0}))
+	var rules [][]byte
+	for _, prefix := range v.ownPrefixes {
+		isOwn := slices.Concat(isFirstPacket, v.isTo(prefix))
+		rules = append(rules, slices.Concat(isOwn, isToPort(ownPort), accept()), slices.Concat(isOwn, hasOwnListener, accept()))
+	}
+	return v.createChain("filter", unix.NF_INET_PRE_ROUTING, append(rules, slices.Concat(isFirstPacket,
+		store(unix.NFT_REG_1, attribute(unix.NFTA_DATA_VALUE, v.loopback)), storeCatchAllPort(unix.NFT_REG_2),
+		expression("tproxy", number(nftaTproxyFamily, uint32(v.family)), number(nftaTproxyRegAddr, unix.NFT_REG_1), number(nftaTproxyRegPort, unix.NFT_REG_2)))))
+}
+
+// redirectByNAT is for a kernel without tproxy. Its rules cannot see where the program listens, so the harness tries that
+// with a marked socket:
+//
+//	ip daddr 127.0.0.0/8 tcp dport OWN-PORT accept
+//	meta mark 1 accept
+//	meta l4proto tcp redirect to :1
+func redirectByNAT(v ipVersion, ownPort int) error {
+	var rules [][]byte
+	for _, prefix := range v.ownPrefixes {
+		rules = append(rules, slices.Concat(isTCP(), v.isTo(prefix), isToPort(ownPort), accept()))
+	}
+	return v.createChain("nat", unix.NF_INET_LOCAL_OUT, append(rules,
+		slices.Concat(loadMeta(unix.NFT_META_MARK), equals(binary.NativeEndian.AppendUint32(nil, DirectMark)), accept()),
+		slices.Concat(isTCP(), storeCatchAllPort(unix.NFT_REG_1), expression("redir", number(unix.NFTA_REDIR_REG_PROTO_MIN, unix.NFT_REG_1)))))
+}
+
+// createChain changes nothing if the kernel lacks an expression of a rule.
+func (v ipVersion) createChain(kind string, hook uint32, rules [][]byte) error {
+	name := []byte("outboxtest\x00")
 	message := func(kind uint16, attributes ...[]byte) netlinkMessage {
 		return netlinkMessage{unix.NFNL_SUBSYS_NFTABLES<<8 | kind, unix.NLM_F_CREATE | unix.NLM_F_APPEND, [4]byte{v.family}, slices.Concat(attributes...)}
 	}
-	isFirstPacket := slices.Concat(
-		expression("meta", number(unix.NFTA_META_KEY, unix.NFT_META_L4PROTO), number(unix.NFTA_META_DREG, unix.NFT_REG_1)), equals([]byte{unix.IPPROTO_TCP}),
-		load(unix.NFT_PAYLOAD_TRANSPORT_HEADER, flagsOffset, 1), keepBits(syn|ack), equals([]byte{syn}))
-	rule := func(expressions ...[]byte) netlinkMessage {
-		return message(unix.NFT_MSG_NEWRULE, attribute(unix.NFTA_RULE_TABLE, []byte(name)), attribute(unix.NFTA_RULE_CHAIN, []byte(name)),
-			nested(unix.NFTA_RULE_EXPRESSIONS, isFirstPacket, slices.Concat(expressions...)))
-	}
-	port := func(n int) []byte { return binary.BigEndian.AppendUint16(nil, uint16(n)) }
-	accept := store(unix.NFT_REG_VERDICT, nested(unix.NFTA_DATA_VERDICT, number(unix.NFTA_VERDICT_CODE, nfAccept)))
 	batchHeader := [4]byte{3: unix.NFNL_SUBSYS_NFTABLES}
-
 	batch := []netlinkMessage{
 		{kind: unix.NFNL_MSG_BATCH_BEGIN, header: batchHeader},
-		message(unix.NFT_MSG_NEWTABLE, attribute(unix.NFTA_TABLE_NAME, []byte(name))),
-		message(unix.NFT_MSG_NEWCHAIN, attribute(unix.NFTA_CHAIN_TABLE, []byte(name)), attribute(unix.NFTA_CHAIN_NAME, []byte(name)),
-			nested(unix.NFTA_CHAIN_HOOK, number(unix.NFTA_HOOK_HOOKNUM, unix.NF_INET_PRE_ROUTING), number(unix.NFTA_HOOK_PRIORITY, 0))),
+		message(unix.NFT_MSG_NEWTABLE, attribute(unix.NFTA_TABLE_NAME, name)),
+		message(unix.NFT_MSG_NEWCHAIN, attribute(unix.NFTA_CHAIN_TABLE, name), attribute(unix.NFTA_CHAIN_NAME, name), attribute(unix.NFTA_CHAIN_TYPE, []byte(kind+"\x00")),
+			nested(unix.NFTA_CHAIN_HOOK, number(unix.NFTA_HOOK_HOOKNUM, hook), number(unix.NFTA_HOOK_PRIORITY, 0))),
 	}
-	for _, prefix := range v.ownPrefixes {
-		isOwnAddress := slices.Concat(load(unix.NFT_PAYLOAD_NETWORK_HEADER, v.destinationOffset, uint32(len(prefix))), equals(prefix))
-		batch = append(batch,
-			rule(isOwnAddress, load(unix.NFT_PAYLOAD_TRANSPORT_HEADER, portOffset, 2), equals(port(ownPort)), accept),
-			rule(isOwnAddress, expression("socket", number(nftaSocketKey, nftSocketTransparent), number(nftaSocketDreg, unix.NFT_REG_1)), equals([]byte{0}), accept))
+	for _, rule := range rules {
+		batch = append(batch, message(unix.NFT_MSG_NEWRULE, attribute(unix.NFTA_RULE_TABLE, name), attribute(unix.NFTA_RULE_CHAIN, name), nested(unix.NFTA_RULE_EXPRESSIONS, rule)))
 	}
-	return askKernel(unix.NETLINK_NETFILTER, append(batch,
-		rule(store(unix.NFT_REG_1, attribute(unix.NFTA_DATA_VALUE, v.loopback)), store(unix.NFT_REG_2, attribute(unix.NFTA_DATA_VALUE, port(CatchAllPort))),
-			expression("tproxy", number(nftaTproxyFamily, uint32(v.family)), number(nftaTproxyRegAddr, unix.NFT_REG_1), number(nftaTproxyRegPort, unix.NFT_REG_2))),
-		netlinkMessage{kind: unix.NFNL_MSG_BATCH_END, header: batchHeader})...)
+	return askKernel(unix.NETLINK_NETFILTER, append(batch, netlinkMessage{kind: unix.NFNL_MSG_BATCH_END, header: batchHeader})...)
+}
+
+func (v ipVersion) isTo(prefix []byte) []byte {
+	return slices.Concat(load(unix.NFT_PAYLOAD_NETWORK_HEADER, v.destinationOffset, uint32(len(prefix))), equals(prefix))
+}
+
+func isTCP() []byte {
+	return slices.Concat(loadMeta(unix.NFT_META_L4PROTO), equals([]byte{unix.IPPROTO_TCP}))
+}
+
+func isToPort(port int) []byte {
+	const portOffset = 2 // in the TCP header
+	return slices.Concat(load(unix.NFT_PAYLOAD_TRANSPORT_HEADER, portOffset, 2), equals(binary.BigEndian.AppendUint16(nil, uint16(port))))
+}
+
+func loadMeta(key uint32) []byte {
+	return expression("meta", number(unix.NFTA_META_KEY, key), number(unix.NFTA_META_DREG, unix.NFT_REG_1))
+}
+
+func storeCatchAllPort(register uint32) []byte {
+	return store(register, attribute(unix.NFTA_DATA_VALUE, binary.BigEndian.AppendUint16(nil, CatchAllPort)))
+}
+
+func accept() []byte {
+	return store(unix.NFT_REG_VERDICT, nested(unix.NFTA_DATA_VERDICT, number(unix.NFTA_VERDICT_CODE, nfAccept)))
 }
 
 func number(kind uint16, n uint32) []byte {

@@ -7,12 +7,16 @@ import (
 	"syscall"
 
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
 // StartCommand starts a test command. If the service is isolated, the command gets a network in which each database and each broker
 // is the service's, because tests fill and empty them. All other connections lead where they would without it.
 func (p *Proxy) StartCommand(ctx context.Context, command proc.Spec, isIsolated bool, self isolate.SelfCommand) (_ *proc.Process, err error) {
+	if outer.IsInside() { // only the user's machine has the command, and there it cannot be isolated
+		return proc.Start(ctx, outer.OnHost(command))
+	}
 	if isIsolated && p.network == nil {
 		if p.network, err = isolate.Open(ctx, isolate.Options{SelfCommand: self, Guard: command.Guard, Routes: isolate.Routes{DialAll: p.dialForCommand}}); err != nil {
 			return nil, err

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 )
 
 // Listen returns a proxy on a port of loopback. Its requests wait until [Proxy.Attach] gives it a service.
@@ -51,11 +53,11 @@ func (p *Proxy) UsedPort() int { return cmp.Or(int(p.usedPort.Load()), p.Port) }
 
 // listenOnLoopback takes both addresses of localhost. If another program had one of them, some clients would reach that program.
 func listenOnLoopback(port int) ([]net.Listener, error) {
-	v4, err := net.Listen("tcp4", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+	v4, err := outer.Listen("tcp4", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	if err != nil {
 		return nil, err
 	}
-	v6, err := net.Listen("tcp6", net.JoinHostPort("::1", strconv.Itoa(portOf(v4))))
+	v6, err := outer.Listen("tcp6", net.JoinHostPort("::1", strconv.Itoa(portOf(v4))))
 	switch {
 	case err == nil:
 		return []net.Listener{v4, v6}, nil

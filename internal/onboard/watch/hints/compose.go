@@ -5,7 +5,6 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
@@ -14,8 +13,8 @@ import (
 // service is a service of a compose file. Its image has neither a registry nor a tag, and its paths start at the folder.
 type service struct {
 	compose.Declared
-	file, tag string
-	origin    Origin
+	file   string
+	origin Origin
 	// wholeImage has the registry and the tag.
 	wholeImage string
 }
@@ -69,7 +68,6 @@ func (r *reader) readComposeFile(file string) error {
 				s.Env = env
 			}
 		}
-		_, s.tag, _ = strings.Cut(r.compiled(`^[^@]*/|@.*`).ReplaceAllString(s.Image, ""), ":")
 		s.Image = r.compiled(`^[^@]*/|[:@].*`).ReplaceAllString(s.Image, "")
 		s.Build.Context, s.Build.Dockerfile = r.inFolder(s.Build.Context), r.inFolder(s.Build.Dockerfile)
 		for target, source := range s.Mounts {

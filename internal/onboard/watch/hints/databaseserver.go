@@ -13,12 +13,16 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 )
 
+const spareServerName = `(?i)test|replica|standby`
+
 // DatabaseServer is a database as a compose file runs it.
 type DatabaseServer struct {
 	Kind         databases.Kind
 	Name, Source string
 	// Version is the series in the image's tag. Superuser is the user that the image creates, unless that is postgres. Each may be empty.
 	Version, Superuser string
+	// OwnImage is set if the image has more than the plain server.
+	OwnImage string
 	// Settings are those that a trial's server may get. WhyLeftOut has the reason for each other thing that the file says of the server.
 	Settings, WhyLeftOut map[string]string
 }
@@ -45,7 +49,7 @@ func (f Folder) DatabaseServerOf(dialect databases.Dialect, settings []Setting) 
 func (r *reader) findDatabaseServers() {
 	for _, s := range r.services {
 		kind := compose.DatabaseOfImage(s.Image)
-		if kind == "" || r.matches(`(?i)test|replica|standby`, s.Name) {
+		if kind == "" || r.matches(spareServerName, s.Name) {
 			continue
 		}
 		server := DatabaseServer{
@@ -73,7 +77,8 @@ func (r *reader) seriesOf(s service, kind databases.Kind) string {
 	case s.Image == "example-mysql": // its tag is Debezium's version
 		return ""
 	}
-	if match := r.compiled(pattern).FindStringSubmatch(s.tag); match != nil {
+	_, tag, _ := strings.Cut(r.compiled(`^[^@]*/|@.*`).ReplaceAllString(s.wholeImage, ""), ":")
+	if match := r.compiled(pattern).FindStringSubmatch(tag); match != nil {
 		return match[1]
 	}
 	return ""
@@ -84,7 +89,7 @@ func (r *reader) readPostgresImage(s service, server *DatabaseServer) {
 		server.Superuser = user
 	}
 	if !strings.HasPrefix(s.Image, "postgres") {
-		server.WhyLeftOut["the image "+s.Image] = "without --database-image, the server has only the extensions that are installed on this machine"
+		server.OwnImage = s.Image
 	}
 	if r.matches(`locale|lc-|encoding|-E`, s.Env["POSTGRES_INITDB_ARGS"]) {
 		server.WhyLeftOut["POSTGRES_INITDB_ARGS"] = "a trial's database has the encoding UTF8 and the locale C"

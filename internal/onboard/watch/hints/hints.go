@@ -51,8 +51,8 @@ type Folder struct {
 	HasOwnImages       bool
 	SideServices       []SideService
 	CacheCommandByKind map[brokers.Kind][]string
-	// DatabaseImage is the whole name of the compose file's image of PostgreSQL, or "".
-	DatabaseImage string
+	// ServerImageByKind has the whole names of the compose file's images for [manifest.Manifest.ServerImages].
+	ServerImageByKind map[string]string
 
 	databaseServers    []DatabaseServer
 	goMainByImportPath map[string][]goMain

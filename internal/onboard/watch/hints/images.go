@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
 )
@@ -41,13 +41,21 @@ func (r *reader) isOwn(s service) bool { return fs.ValidPath(r.buildOf(s).Contex
 
 func (r *reader) useRuntime(runtime Runtime) {
 	services := r.deployedServices()
-	for _, s := range services {
-		if s.InactiveProfiles == nil && !s.IsBuilt && compose.DatabaseOfImage(s.Image) == databases.Postgres {
-			r.DatabaseImage = cmp.Or(r.DatabaseImage, s.wholeImage)
-		}
-	}
+	r.findServerImages()
 	if r.Runtime, r.HasOwnImages = runtime, slices.ContainsFunc(services, r.isOwn); runtime == FromImages {
 		r.proposeImages(services)
+	}
+}
+
+// findServerImages also looks at a compose file that has only the servers.
+func (r *reader) findServerImages() {
+	r.ServerImageByKind = map[string]string{}
+	for _, s := range slices.Concat(r.deployedServices(), r.services) {
+		broker, _ := brokers.Find(func(d brokers.Descriptor) bool { return d.CanBeUnpacked && slices.Contains(d.Compose.Images, s.Image) })
+		kind := cmp.Or(string(compose.DatabaseOfImage(s.Image)), string(broker.Kind))
+		if isInUse := s.InactiveProfiles == nil && !r.matches(spareServerName, s.Name); isInUse && kind != "" && !s.IsBuilt {
+			r.ServerImageByKind[kind] = cmp.Or(r.ServerImageByKind[kind], s.wholeImage)
+		}
 	}
 }
 

@@ -50,7 +50,7 @@ func TestProposalsFromImages(t *testing.T) {
 		fmt.Sprint(relays[0].Text, isClear, relays[0].InImage.Run, relays[0].InImage.Dir): run + "backgroundtrue [python relay.py]/app",
 		fmt.Sprint(schemas):  "[[" + run + "tables] [" + run + "shop alembic -c alembic.ini upgrade head]]",
 		fmt.Sprint(services): "[login:0it needs db, which a side service cannot reach object_store:9000 create_buckets:0]",
-		fmt.Sprint(f.DatabaseImage, f.CacheCommandByKind): "pgvector/pgvector:pg16map[redis:[" + run + "cache]]",
+		fmt.Sprint(f.ServerImageByKind, f.CacheCommandByKind): "map[postgres:pgvector/pgvector:pg16 redis:redis] map[redis:[" + run + "cache]]",
 	} {
 		if got != want {
 			t.Errorf("got  %s\nwant %s", got, want)

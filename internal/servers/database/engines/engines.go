@@ -3,13 +3,14 @@
 package engines
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"strings"
+	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database/mysql"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/host/usercache"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
@@ -74,19 +75,30 @@ func CleanupFuncs() map[string]proc.CleanupFunc {
 }
 
 // Seeds holds the data folders that the servers of one run copy.
-type Seeds struct{ postgres *postgres.Seed }
+type Seeds struct {
+	dir string
+	// postgresByImage has a *postgres.Seed for each [isolate.Chroot.ID].
+	postgresByImage sync.Map
+}
 
 // NewSeeds returns seeds that will keep their data in dir, which must not exist yet. The caller removes it.
-func NewSeeds(dir string) *Seeds {
-	seed := postgres.NewSeed(dir)
+func NewSeeds(dir string) *Seeds { return &Seeds{dir: dir} }
+
+// forPostgres returns nil for nil seeds.
+func (s *Seeds) forPostgres(programs *isolate.Chroot) *postgres.Seed {
+	if s == nil {
+		return nil
+	}
+	seed := postgres.NewSeed(s.dir + programs.ID())
 	if cache, err := usercache.Path("initdb"); err == nil {
 		seed.CacheDir = cache
 	}
-	return &Seeds{seed}
+	first, _ := s.postgresByImage.LoadOrStore(programs.ID(), seed)
+	return first.(*postgres.Seed)
 }
 
 func startPostgres(ctx context.Context, o database.Options, seeds *Seeds) (database.Server, error) {
-	s, err := postgres.Start(ctx, postgres.Options{Options: o, Seed: cmp.Or(seeds, &Seeds{}).postgres})
+	s, err := postgres.Start(ctx, postgres.Options{Options: o, Seed: seeds.forPostgres(o.Programs)})
 	if err != nil {
 		return nil, err
 	}

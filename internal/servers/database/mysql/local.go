@@ -83,13 +83,13 @@ func (l *localServer) initFlags() []string {
 // cachedSeed returns a new data folder that belongs to this program, and holds no password.
 func (l *localServer) cachedSeed(ctx context.Context) (string, error) {
 	cache, err := usercache.Path(string(l.program.kind))
-	info, statErr := os.Stat(l.program.path)
+	build, statErr := l.program.image.Fingerprint(l.program.path)
 	if err = cmp.Or(err, statErr); err != nil {
 		return "", err
 	}
-	key := sha256.Sum256(fmt.Append(nil, l.program.path, info.Size(), info.ModTime().UnixNano(), l.initFlags(), zoneFolder))
+	key := sha256.Sum256(fmt.Append(nil, build, l.initFlags(), zoneFolder))
 	seed := filepath.Join(cache, fmt.Sprintf("%s-%x", l.program.text, key[:6]))
-	if err := os.MkdirAll(cache, 0o700); err != nil {
+	if err := cmp.Or(os.MkdirAll(cache, 0o700), l.program.image.Share(cache)); err != nil {
 		return "", err
 	}
 	unlock, err := server.LockFile(ctx, seed+".lock")
@@ -120,7 +120,7 @@ func (l *localServer) initialize(ctx context.Context, dataDir string) error {
 	for _, argv := range commands {
 		argv = append(append(argv, l.initFlags()...), "--tmpdir="+l.options.Dir)
 		spec := proc.Spec{Name: filepath.Base(argv[0]), Argv: argv, Dir: l.options.Dir, Env: serverEnvironment(), Guard: l.options.Guard}
-		if err := server.RunToCompletion(ctx, spec, 0); err != nil {
+		if err := server.RunToCompletion(ctx, l.program.image.Enter(spec), 0); err != nil {
 			return err
 		}
 	}
@@ -151,10 +151,10 @@ func (l *localServer) Restart(ctx context.Context) error {
 	if err := os.Remove(filepath.Join(l.dataDir, "server.sock.lock")); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	return l.Start(ctx, proc.Spec{
+	return l.Start(ctx, l.program.image.Enter(proc.Spec{
 		Name: filepath.Base(l.program.path), Argv: argv, Dir: l.dataDir, Env: append(serverEnvironment(), l.options.Clock.ThreadedServerEnv()...),
 		LogPath: l.logFile, MaxLogBytes: l.options.MaxLogBytes, Guard: l.options.Guard, Secrets: []string{l.password},
-	}, func(ctx context.Context, p *proc.Process) error {
+	}), func(ctx context.Context, p *proc.Process) error {
 		return server.PollUntilReady(ctx, p, func() error { return logIn(ctx, server.LoopbackAddr(l.port), server.User, l.password) })
 	})
 }

@@ -70,6 +70,13 @@ func (s *Server) startManaged(ctx context.Context, o database.Options) error {
 		return fmt.Errorf("the source %q of %s must be %s, %s, %s or a URL", way, d.DisplayName, server.Auto, server.Local, server.Container)
 	}
 	s.password, s.logFile = server.NewPassword(), filepath.Join(o.Dir, string(o.Kind)+".log")
+	if o.Programs != nil {
+		found, err := programOfImage(ctx, o.Kind, o.Programs)
+		if err != nil {
+			return err
+		}
+		return s.startLocal(ctx, o, found)
+	}
 	missing := &server.MissingError{Server: d.DisplayName, Fix: "name its folder with --database-bin, or " + installHint(o.Kind) + ", or give a server with --database URL"}
 	if way != server.Container {
 		found, err := findProgram(ctx, o.Kind, o.BinDir, o.Version)

@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
@@ -42,17 +42,31 @@ func parseVersion(text string) (version, error) {
 	return v, nil
 }
 
-// program is the server's executable on this machine.
+// program is the executable of a server that runs on this machine.
 type program struct {
 	version
 	path string
+	// image is nil for a program of this machine.
+	image *isolate.Chroot
+}
+
+func programName(kind databases.Kind) string {
+	return map[databases.Kind]string{databases.MySQL: "mysqld", databases.MariaDB: "mariadbd"}[kind]
+}
+
+func programOfImage(ctx context.Context, kind databases.Kind, image *isolate.Chroot) (program, error) {
+	path, err := image.LookPath(programName(kind))
+	if err != nil {
+		return program{}, err
+	}
+	return inspectProgram(ctx, image, path)
 }
 
 // findProgram looks in binDir if that is set, and otherwise on the PATH and in the usual places. It prefers a program of
 // the series, which may be empty.
 func findProgram(ctx context.Context, kind databases.Kind, binDir, series string) (program, error) {
 	dirs, where := programDirs(kind, binDir)
-	name := map[databases.Kind]string{databases.MySQL: "mysqld", databases.MariaDB: "mariadbd"}[kind]
+	name := programName(kind)
 	var first program
 	var firstErr error
 	for _, dir := range dirs {
@@ -60,7 +74,7 @@ func findProgram(ctx context.Context, kind databases.Kind, binDir, series string
 		if err != nil || !filepath.IsAbs(dir) {
 			continue
 		}
-		found, err := inspectProgram(ctx, path)
+		found, err := inspectProgram(ctx, nil, path)
 		if err == nil && found.kind != kind {
 			err = fmt.Errorf("%s is %s, which --database %s chooses", filepath.Join(dir, name), databases.Of(found.kind).DisplayName, found.kind)
 		}
@@ -91,8 +105,8 @@ func programDirs(kind databases.Kind, binDir string) (dirs []string, where strin
 	return dirs, "on the PATH or in the usual places"
 }
 
-func inspectProgram(ctx context.Context, path string) (program, error) {
-	output, err := exec.CommandContext(ctx, path, "--no-defaults", "--version").Output()
+func inspectProgram(ctx context.Context, image *isolate.Chroot, path string) (program, error) {
+	output, err := image.Output(ctx, path, "--no-defaults", "--version")
 	if err != nil {
 		return program{}, fmt.Errorf("ask %s for its version: %w", path, err)
 	}
@@ -101,7 +115,7 @@ func inspectProgram(ctx context.Context, path string) (program, error) {
 	if err != nil {
 		return program{}, fmt.Errorf("%s %w", path, err)
 	}
-	return program{v, path}, nil
+	return program{v, path, image}, nil
 }
 
 // InstalledKind returns the kind of server in binDir, or on this machine if binDir is empty. It returns "" if there is none.
@@ -130,7 +144,7 @@ func (p program) initCommands(dataDir, sqlFile string) ([][]string, error) {
 	base := filepath.Dir(filepath.Dir(p.path))
 	for _, dir := range []string{"bin", "scripts"} {
 		script := filepath.Join(base, dir, "mariadb-install-db")
-		if _, err := os.Stat(script); err == nil {
+		if _, err := p.image.LookPath(script); err == nil {
 			return [][]string{
 				{script, "--no-defaults", "--basedir=" + base, "--datadir=" + dataDir, "--skip-test-db", "--skip-name-resolve"},
 				{"sh", "-c", `exec "$@" <"$0"`, sqlFile, p.path, "--no-defaults", "--bootstrap", "--basedir=" + base, "--datadir=" + dataDir},

@@ -6,9 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
+
+	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 )
 
 // archive is a dump in one of the formats custom, tar and directory. The last has a folder.
@@ -33,16 +37,20 @@ func (p *Server) readArchive(ctx context.Context, source archive) (sql io.Reader
 }
 
 func (p *Server) writeArchiveAsSQL(ctx context.Context, source archive, sql io.Writer) error {
+	flags := []string{"--no-tablespaces"}
+	if p.IsManaged() { // only then does it write the settings of the database and of its roles
+		flags = append(flags, "--create")
+	}
+	if c, isLocal := p.Managed.(*cluster); isLocal && c.Programs != nil {
+		return c.writeArchiveByImage(ctx, source, flags, sql)
+	}
 	program := p.newestRestoreProgram(ctx)
 	if program == "" {
 		return errors.New("such a dump needs pg_restore, which is not installed")
 	}
 	var complaint bytes.Buffer
-	cmd := exec.CommandContext(ctx, program, "--file=-", "--no-tablespaces")
+	cmd := exec.CommandContext(ctx, program, append(flags, "--file=-")...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = serverEnvironment(), sql, &complaint
-	if p.IsManaged() { // only then does it write the settings of the database and of its roles
-		cmd.Args = append(cmd.Args, "--create")
-	}
 	if source.folder != "" {
 		cmd.Args = append(cmd.Args, "--", source.folder)
 	} else {
@@ -54,6 +62,33 @@ func (p *Server) writeArchiveAsSQL(ctx context.Context, source archive, sql io.W
 		return fmt.Errorf("%s cannot read it (%w): %.300s", program, err, bytes.TrimSpace(complaint.Bytes()))
 	}
 	return nil
+}
+
+// writeArchiveByImage passes the archive and the SQL in files, because the programs of an image only have streams of lines.
+func (c *cluster) writeArchiveByImage(ctx context.Context, source archive, flags []string, sql io.Writer) (err error) {
+	dir, err := os.MkdirTemp(c.Dir, "archive-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	input, output := filepath.Join(dir, "dump"), filepath.Join(dir, "dump.sql")
+	if source.folder != "" {
+		err = os.CopyFS(input, os.DirFS(source.folder))
+	} else {
+		err = atomicfile.WriteFile(input, func(w io.Writer) error { _, err := io.Copy(w, source.content); return err })
+	}
+	if err != nil {
+		return err
+	}
+	if _, err := c.Programs.Output(ctx, slices.Concat([]string{filepath.Join(c.binaries.dir, "pg_restore"), "--file", output}, flags, []string{input})...); err != nil {
+		return fmt.Errorf("the pg_restore of the database's image cannot read it: %w", err)
+	}
+	file, err := os.Open(output)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(sql, file)
+	return errors.Join(err, file.Close())
 }
 
 // newestRestoreProgram returns "" if there is none. A pg_restore cannot read the archives of later versions.

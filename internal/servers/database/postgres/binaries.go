@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
 
@@ -20,9 +20,16 @@ const minMajorVersion = 13
 
 // binaries is a folder with the programs of one PostgreSQL version.
 type binaries struct {
-	dir          string
+	dir string
+	// image is nil for a folder of this machine.
+	image        *isolate.Chroot
 	version      string // as postgres --version prints it: 15.4
 	majorVersion int
+}
+
+func (b binaries) has(program string) bool {
+	_, err := b.image.LookPath(filepath.Join(b.dir, program))
+	return err == nil
 }
 
 // commonInstallDirs lists the folders in which Linux distributions and installers put PostgreSQL's programs. These
@@ -104,7 +111,20 @@ func binariesIn(ctx context.Context, dir string) (binaries, error) {
 	if _, err := os.Stat(filepath.Join(dir, "initdb")); err != nil {
 		return binaries{}, fmt.Errorf("%s has postgres but no initdb: install the whole server package", dir)
 	}
-	output, err := exec.CommandContext(ctx, program, "--version").Output()
+	return inspectBinaries(ctx, nil, dir)
+}
+
+func binariesOfImage(ctx context.Context, image *isolate.Chroot) (binaries, error) {
+	initdb, err := image.LookPath("initdb")
+	if err != nil {
+		return binaries{}, err
+	}
+	return inspectBinaries(ctx, image, filepath.Dir(initdb))
+}
+
+func inspectBinaries(ctx context.Context, image *isolate.Chroot, dir string) (binaries, error) {
+	program := filepath.Join(dir, "postgres")
+	output, err := image.Output(ctx, program, "--version")
 	if err != nil {
 		return binaries{}, fmt.Errorf("ask %s for its version: %w", program, err)
 	}
@@ -116,5 +136,5 @@ func binariesIn(ctx context.Context, dir string) (binaries, error) {
 	if err != nil || major < minMajorVersion {
 		return binaries{}, fmt.Errorf("%s is PostgreSQL %s: version %d or newer is needed", program, match[1], minMajorVersion)
 	}
-	return binaries{dir: dir, version: string(match[1]), majorVersion: major}, nil
+	return binaries{dir: dir, image: image, version: string(match[1]), majorVersion: major}, nil
 }

@@ -126,13 +126,13 @@ func (c *cluster) start(ctx context.Context) error {
 // Restart implements [server.Managed]. It returns when the server has finished its recovery.
 func (c *cluster) Restart(ctx context.Context) error {
 	argv := append([]string{filepath.Join(c.binaries.dir, "postgres"), "-D", c.dataDir, "-p", strconv.Itoa(c.port)}, settingFlags(serverSettings(), c.Settings)...)
-	return c.Start(ctx, proc.Spec{
+	return c.Start(ctx, c.Programs.Enter(proc.Spec{
 		Name: "postgres", Argv: argv, Dir: c.dataDir, Env: slices.Concat(serverEnvironment(), noOutboundEnvironment(), c.Clock.ServerEnv()), LogPath: filepath.Join(c.Dir, logFileName), MaxLogBytes: c.MaxLogBytes,
 		User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
 		// Each backend process starts its own Unix session and clears its environment. So the harness can find the
 		// backends only as children of the server process.
 		KillsTree: true,
-	}, func(ctx context.Context, p *proc.Process) error {
+	}), func(ctx context.Context, p *proc.Process) error {
 		return server.PollUntilReady(ctx, p, func() error { return c.checkReady(p.Pid()) })
 	})
 }

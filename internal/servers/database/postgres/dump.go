@@ -121,7 +121,7 @@ func (p *Server) runClient(ctx context.Context, database, program string, args .
 	}
 	env := append(serverEnvironment(), "PGHOST="+p.config.Host, "PGPORT="+strconv.Itoa(int(p.config.Port)), "PGDATABASE="+database,
 		"PGUSER="+p.config.User, "PGPASSWORD="+p.config.Password, "PGSSLMODE=disable", "PGOPTIONS=-c default_transaction_read_only=off")
-	return server.RunToCompletion(ctx, proc.Spec{
+	return server.RunToCompletion(ctx, c.Programs.Enter(proc.Spec{
 		Name: program, Argv: append([]string{filepath.Join(c.binaries.dir, program)}, args...), Env: env, Guard: c.Guard, Secrets: []string{p.config.Password},
-	}, 0)
+	}), 0)
 }

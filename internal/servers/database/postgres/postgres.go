@@ -120,6 +120,13 @@ func (p *Server) startManaged(ctx context.Context, o Options) error {
 	if !slices.Contains([]string{server.Auto, server.Local, server.Container, server.Embedded}, way) {
 		return fmt.Errorf("postgres %q must be %s, %s, %s, %s or a URL", way, server.Auto, server.Local, server.Container, server.Embedded)
 	}
+	if o.Programs != nil {
+		found, err := binariesOfImage(ctx, o.Programs)
+		if err != nil {
+			return err
+		}
+		return p.startCluster(ctx, o, found)
+	}
 	var tried []server.FailedStart
 	if way == server.Auto || way == server.Local {
 		found, err := localBinaries(ctx, o)

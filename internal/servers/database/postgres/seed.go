@@ -104,8 +104,8 @@ func (c *cluster) runAsServerUser(ctx context.Context, argv ...string) error {
 	name := filepath.Base(argv[0])
 	// The program gets time to finish, because a backend of initdb leaves its files in /dev/shm if a signal kills
 	// it. Even SIGTERM has that effect.
-	return server.RunToCompletion(ctx, proc.Spec{
+	return server.RunToCompletion(ctx, c.Programs.Enter(proc.Spec{
 		Name: name, Argv: argv, Dir: c.dataDir, Env: serverEnvironment(), LogPath: filepath.Join(c.Dir, name+".log"),
 		User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
-	}, helperProgramGracePeriod)
+	}), helperProgramGracePeriod)
 }

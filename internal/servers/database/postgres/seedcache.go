@@ -41,11 +41,11 @@ func (s *Seed) create(ctx context.Context, c *cluster) error {
 
 // archivePath returns the file in the cache that belongs to the binaries, or "".
 func (s *Seed) archivePath(b binaries) string {
-	info, err := os.Stat(filepath.Join(b.dir, "postgres"))
+	build, err := b.image.Fingerprint(filepath.Join(b.dir, "postgres"))
 	if err != nil || s.CacheDir == "" {
 		return ""
 	}
-	key := sha256.Sum256(fmt.Append(nil, b.dir, info.Size(), info.ModTime().UnixNano(), initdbFlags()))
+	key := sha256.Sum256(fmt.Append(nil, build, initdbFlags()))
 	return filepath.Join(s.CacheDir, fmt.Sprintf("%s-%x.zip", b.version, key[:6]))
 }
 

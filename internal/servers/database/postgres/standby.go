@@ -45,7 +45,7 @@ func (p *Server) WhyNoStandby() string {
 	if !isLocal {
 		return "PostgreSQL runs in a container, whose data a standby cannot share: install PostgreSQL and use --postgres local"
 	}
-	if _, err := os.Stat(filepath.Join(c.binaries.dir, baseBackupProgram)); err != nil {
+	if !c.binaries.has(baseBackupProgram) {
 		return "this PostgreSQL has no " + baseBackupProgram + ": install the server and its client programs, and use --postgres local"
 	}
 	return ""
@@ -111,13 +111,13 @@ func (s *Standby) start(ctx context.Context) error {
 
 // takeBaseBackup copies the files of a running server into an empty folder.
 func (c *cluster) takeBaseBackup(ctx context.Context, of *Server, dir string, flags ...string) error {
-	return server.RunToCompletion(ctx, proc.Spec{
+	return server.RunToCompletion(ctx, c.Programs.Enter(proc.Spec{
 		Name: baseBackupProgram, Dir: c.Dir, Env: append(serverEnvironment(), "PGPASSWORD="+c.password), User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
 		Argv: append([]string{
 			filepath.Join(c.binaries.dir, baseBackupProgram), "--pgdata", dir, "--host", of.config.Host, "--port", strconv.Itoa(int(of.config.Port)),
 			"--username", server.User, "--no-password", "--checkpoint", "fast", "--wal-method", "fetch", "--no-sync", "--no-manifest",
 		}, flags...),
-	}, 0)
+	}), 0)
 }
 
 // PrimaryAddr returns the host:port of the server that the standby follows.

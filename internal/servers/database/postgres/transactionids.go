@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/jackc/pgx/v5"
@@ -87,12 +86,9 @@ func (p *Server) useUpIDs(ctx context.Context, count int64) error {
 	return p.monitorConn.exec(ctx, fmt.Sprintf("DO $$ BEGIN FOR i IN 1..%d LOOP PERFORM txid_current(); ROLLBACK; END LOOP; PERFORM txid_current(); END $$", count-1))
 }
 
-func (c *cluster) resetProgram() string { return filepath.Join(c.binaries.dir, "pg_resetwal") }
+const resetProgram = "pg_resetwal"
 
-func (c *cluster) canResetLog() bool {
-	_, err := os.Stat(c.resetProgram())
-	return err == nil
-}
+func (c *cluster) canResetLog() bool { return c.binaries.has(resetProgram) }
 
 // restartAfterID stays in the id's own epoch if it can, because a service may compare an id with the 32 bits of xmin. A later epoch
 // leaves those bits as they are, so no row grows old.
@@ -109,6 +105,6 @@ func (c *cluster) restartAfterID(ctx context.Context, id int64) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	err := errors.Join(c.Kill(), c.runAsServerUser(ctx, c.resetProgram(), flag, c.dataDir))
+	err := errors.Join(c.Kill(), c.runAsServerUser(ctx, filepath.Join(c.binaries.dir, resetProgram), flag, c.dataDir))
 	return errors.Join(err, c.Restart(ctx))
 }

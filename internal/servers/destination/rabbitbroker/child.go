@@ -87,7 +87,11 @@ func (r *RabbitMQ) useChild(c *childProcesses, managed server.Managed, port int)
 }
 
 func startProcesses(ctx context.Context, o server.Options, jobCount int, choose func(free []int) ports) (*childProcesses, error) {
-	found, err := findPrograms(lookPath, commonInstallDirs())
+	look := lookPath
+	if o.Programs != nil {
+		look = o.Programs.LookPath
+	}
+	found, err := findPrograms(look, commonInstallDirs())
 	if err != nil {
 		return nil, err
 	}
@@ -108,13 +112,13 @@ func (c *childProcesses) startEpmdAndServer(ctx context.Context) error {
 		return err
 	}
 	// The mapper must listen first, or the server starts one of its own.
-	if err := c.portMapper.Start(ctx, proc.Spec{
+	if err := c.portMapper.Start(ctx, c.options.Programs.Enter(proc.Spec{
 		Name: portMapperProgram, Argv: []string{c.programs.portMapperPath, "-port", strconv.Itoa(c.ports.epmdPort), "-address", "127.0.0.1"},
 		Env: c.environment(), LogPath: c.logPath, MaxLogBytes: c.options.MaxLogBytes, Guard: c.options.Guard,
-	}, server.WhenListening(server.LoopbackAddr(c.ports.epmdPort))); err != nil {
+	}), server.WhenListening(server.LoopbackAddr(c.ports.epmdPort))); err != nil {
 		return err
 	}
-	c.usesOnlyNeededPlugins = c.linkNeededPlugins() == nil // after an error the server starts with all plugins
+	c.usesOnlyNeededPlugins = c.options.Programs == nil && c.linkNeededPlugins() == nil // after an error the server starts with all plugins
 	err := c.Restart(ctx)
 	if hasFailed := err != nil && ctx.Err() == nil; hasFailed && c.usesOnlyNeededPlugins && !c.ports.isAnyOfServerTaken() {
 		c.options.Log.Warn("the broker does not start with the plugins that it says it needs", "err", err)
@@ -141,10 +145,10 @@ const withEnoughFiles = `[ "$(ulimit -n)" -ge 8192 ] || ulimit -S -n 8192 || uli
 // Restart implements [server.Managed]. It restarts only the server, because the port mapper keeps running after a
 // kill, as it would after a real crash.
 func (c *childProcesses) Restart(ctx context.Context) error {
-	return c.Start(ctx, proc.Spec{
+	return c.Start(ctx, c.options.Programs.Enter(proc.Spec{
 		Name: serverProgram, Argv: []string{"/bin/sh", "-c", withEnoughFiles, c.programs.startScriptPath}, Dir: c.dir, Env: c.environment(), LogPath: c.logPath, MaxLogBytes: c.options.MaxLogBytes,
 		Guard: c.options.Guard, Secrets: []string{c.password, c.erlangCookie},
-	}, func(ctx context.Context, p *proc.Process) error {
+	}), func(ctx context.Context, p *proc.Process) error {
 		all := c.ports.amqpPorts()
 		last := all[len(all)-1] // the server opens them in order, and exits if it cannot open one
 		if err := server.WhenListening(server.LoopbackAddr(last))(ctx, p); err != nil {

@@ -3,7 +3,6 @@ package redisbroker
 import (
 	"context"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -65,7 +64,7 @@ func (r *Redis) startChild(ctx context.Context, o server.Options) error {
 }
 
 func (r *Redis) startProgram(ctx context.Context, name string, o server.Options) error {
-	program, err := exec.LookPath(name)
+	program, err := o.Programs.LookPath(name)
 	if err != nil {
 		return err
 	}
@@ -74,12 +73,12 @@ func (r *Redis) startProgram(ctx context.Context, name string, o server.Options)
 		return err
 	}
 	return server.StartOnFreePorts(ctx, 1, func(ports []int) error {
-		c := &childProcess{addr: server.LoopbackAddr(ports[0]), spec: proc.Spec{
+		c := &childProcess{addr: server.LoopbackAddr(ports[0]), spec: o.Programs.Enter(proc.Spec{
 			Name: "redis", Argv: slices.Concat([]string{program, "--bind", "127.0.0.1", "--port", strconv.Itoa(ports[0])}, settings()), Dir: dataDir,
 			// A job's lock is a key that expires, so the server needs the target's time. It exits if it lacks the user's locale.
 			Env:     slices.Concat(os.Environ(), []string{"LC_ALL=C"}, o.BrokerClock.ThreadedServerEnv()),
 			LogPath: filepath.Join(o.Dir, logFile), MaxLogBytes: o.MaxLogBytes, Guard: o.Guard,
-		}}
+		})}
 		if err := c.Restart(ctx); err != nil {
 			return err
 		}

@@ -25,7 +25,7 @@ services:
     command: [migrate.py]
     depends_on: [db]
   db:
-    image: "${DATABASE_IMAGE:-postgres:16}"
+    image: "${DATABASE_IMAGE}"
     environment: {POSTGRES_USER: market, POSTGRES_PASSWORD: secret}
   broker:
     image: nats:2

@@ -5,8 +5,7 @@ import pathlib
 import pg
 
 db = pg.Connection(os.environ["DATABASE_URL"])
-if pathlib.Path("/uploads/needs-vector").exists():
-    db.run("CREATE EXTENSION vector")
+db.run("CREATE EXTENSION vector")
 db.run("""
 CREATE TABLE orders (id bigserial PRIMARY KEY, ref text NOT NULL);
 CREATE TABLE outbox (id bigserial PRIMARY KEY, body text NOT NULL, sent boolean NOT NULL DEFAULT false);
