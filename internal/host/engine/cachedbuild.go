@@ -34,8 +34,8 @@ func (e *Engine) BuildWithCache(ctx context.Context, d Dockerfile) (image string
 	tag := fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", d.Dir, d.File, d.Stage, d.Args)))
 	image = cachedRepository + ":" + tag
 	e.options.Log.Info("building an image", "folder", d.Dir)
-	if compose := findCompose(ctx); compose != nil {
-		err = e.buildByCompose(ctx, compose, d, image)
+	if e.findComposeOnce.Do(func() { e.compose = findCompose(context.WithoutCancel(ctx)) }); e.compose != nil {
+		err = e.buildByCompose(ctx, e.compose, d, image)
 	} else {
 		err = e.buildByEngine(ctx, d, tag)
 	}

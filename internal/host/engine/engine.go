@@ -68,6 +68,9 @@ type Engine struct {
 	pullMu         sync.Mutex // images are pulled one at a time, because all jobs need the same images
 	hasImageByName map[string]bool
 
+	findComposeOnce sync.Once
+	compose         []string // nil if this machine has no Compose
+
 	closeOnce sync.Once
 	closeErr  error
 }

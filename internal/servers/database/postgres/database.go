@@ -61,7 +61,7 @@ func (d *Database) Name() string { return d.name }
 func (d *Database) Owner() string { return d.owner }
 
 // quotedName returns the database's name for use in a statement.
-func (d *Database) quotedName() string { return pgx.Identifier{d.name}.Sanitize() }
+func (d *Database) quotedName() string { return quoteName(d.name) }
 
 // URL returns the URL for connecting through the given host:port, with credentials and without TLS. An empty addr
 // means the server's own address.

@@ -103,7 +103,7 @@ func forceDropDatabase(ctx context.Context, conn *pgx.Conn, config *pgx.ConnConf
 	if err := clearSessionsAndSlots(ctx, conn, config, name); err != nil {
 		return err
 	}
-	if _, err := conn.Exec(ctx, "DROP DATABASE IF EXISTS "+pgx.Identifier{name}.Sanitize()+" WITH (FORCE)"); err != nil {
+	if _, err := conn.Exec(ctx, "DROP DATABASE IF EXISTS "+quoteName(name)+" WITH (FORCE)"); err != nil {
 		return fmt.Errorf("drop the database %s: %w", name, err)
 	}
 	return nil

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/outboxtest/outboxtest/internal/servers/server"
@@ -46,7 +45,7 @@ func (p *Server) CreateLoginNames(ctx context.Context, user, database string) er
 	var statements []string
 	for _, wanted := range []struct{ name, statement string }{{user, "CREATE ROLE %s SUPERUSER NOLOGIN"}, {database, "CREATE DATABASE %s TEMPLATE template0" + p.copyStrategy()}} {
 		if p.IsManaged() && wanted.name != "" && !strings.HasPrefix(wanted.name, server.NamePrefix) {
-			statements = append(statements, fmt.Sprintf(wanted.statement, pgx.Identifier{wanted.name}.Sanitize()))
+			statements = append(statements, fmt.Sprintf(wanted.statement, quoteName(wanted.name)))
 		}
 	}
 	return p.createLoginNamesBy(ctx, statements)

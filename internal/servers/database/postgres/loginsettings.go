@@ -64,7 +64,7 @@ func (s loginSettings) of(user, database string, isOwnRole bool) (assignments []
 		}
 	}
 	if strings.Contains(searchPath, ownSchema) && slices.Contains(s.schemas, user) {
-		assignments = append(assignments, searchPathIs+strings.ReplaceAll(searchPath, ownSchema, pgx.Identifier{user}.Sanitize()))
+		assignments = append(assignments, searchPathIs+strings.ReplaceAll(searchPath, ownSchema, quoteName(user)))
 	}
 	return assignments
 }

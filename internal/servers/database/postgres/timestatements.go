@@ -104,7 +104,7 @@ func newTimeStatements(table timedTable, c clocks, shift database.TimeShift, inL
 	}
 }
 
-func (c timedColumn) quotedName() string { return pgx.Identifier{c.Name}.Sanitize() }
+func (c timedColumn) quotedName() string { return quoteName(c.Name) }
 
 // secondsSQL returns an expression for the column's time in seconds since 1970. It is NULL if the value is no time.
 func (c clocks) secondsSQL(column timedColumn) string {
