@@ -21,13 +21,12 @@ func (in *Init) ownersDatabase() hints.DatabaseServer {
 // describeOwnersDatabase begins again with the keys under database. A setting counts as not reproduced until a server has taken it.
 func (in *Init) describeOwnersDatabase() {
 	d, server := &in.Draft.Manifest.Database, in.ownersDatabase()
-	*d = manifest.DatabaseServer{Kind: d.Kind, Superuser: server.Superuser, NotReproduced: map[string]string{}}
-	maps.Copy(d.NotReproduced, server.WhyLeftOut)
+	*d = manifest.DatabaseServer{Kind: d.Kind, Superuser: server.Superuser, NotReproduced: maps.Clone(server.WhyLeftOut)}
 	for name := range server.Settings {
 		d.NotReproduced[name] = "init has not tried it"
 	}
-	if server.OwnImage != "" && in.Draft.Manifest.ServerImages[string(server.Kind)] == "" {
-		d.NotReproduced["the image "+server.OwnImage] = "without the key server-images, the server has only the extensions that are installed on this machine"
+	if in.Draft.Manifest.ServerImages[string(server.Kind)] != "" {
+		delete(d.NotReproduced, server.OwnImage)
 	}
 	source := server.Source
 	if origin, file := in.originOfDump(); server.Version != "" && server.Kind == in.Database().Kind {

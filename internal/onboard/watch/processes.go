@@ -27,7 +27,7 @@ func (in *Init) otherProcesses() []hints.Deployed {
 	in.useGivenBinaries()
 	defer in.useRebuiltBinaries()
 	relay, _ := in.processOf(manifest.RoleRelay)
-	running := append([]hints.Proposal{in.app(), relay, in.deployedFormOfApp()}, in.sweepers...)
+	running := append([]hints.Proposal{in.app(), relay, in.deployedFormOfApp()}, in.startedSweepers()...)
 	// A command that no file has is the user's way to start the likeliest process.
 	if in.app().Text == "" && len(in.Folder.Starts) > 0 {
 		running[0] = in.Folder.Starts[0]
@@ -250,7 +250,11 @@ func (in *Init) listNotStarted() {
 	m.NotStarted = map[string]string{}
 	delete(in.Draft.Notes, notStartedKey)
 	for _, d := range in.otherProcesses() {
-		m.NotStarted[d.Name] = d.Source + ": " + cmp.Or(in.whyLeftOutByName[d.Name], in.whyNoConsumer(d), "init has not tried it")
+		why := cmp.Or(in.whyLeftOutByName[d.Name], in.whyNoConsumer(d), "init has not tried it")
+		if slices.ContainsFunc(in.sweepers, d.Is) {
+			why = "it has an image of its own, so it cannot run beside a role"
+		}
+		m.NotStarted[d.Name] = d.Source + ": " + why
 		in.Draft.Note(notStartedKey, "Each report names these processes. Remove one that you have added above, or that has no part in the events.")
 	}
 }

@@ -117,7 +117,8 @@ func (in *Init) staysConsumer(c manifest.ConsumerProgram, seen *activity) bool {
 	switch p := seen.of(c.Key); {
 	case p.hasDeliveries, c.Database != nil: // no other role can have a database of its own
 		return true
-	case p.sentCount == 0 && seen.sharesPort(c.Key): // a process beside the publisher has no network of its own
+	// A process beside the publisher has neither a network nor an image of its own.
+	case p.sentCount == 0 && (seen.sharesPort(c.Key) || !p.hasFinished && !in.canRunBeside(in.proposedConsumers[c.Key])):
 		return true
 	case !in.isGivenConsumer(c.Key):
 		return p.hasSubscribed && p.sentCount == 0

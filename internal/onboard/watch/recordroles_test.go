@@ -1,6 +1,9 @@
 package watch
 
 import (
+	"fmt"
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
@@ -16,6 +19,32 @@ func TestAWorkerKeepsItsOwnNetworkIfTheRelayHasItsPort(t *testing.T) {
 		seen.change(key, func(p *programActivity) { p.listeningPorts = []int{port} })
 		if got := in.staysConsumer(manifest.ConsumerProgram{Key: key}, seen); got != want {
 			t.Errorf("on port %d, it stays a consumer: %t", port, got)
+		}
+	}
+}
+
+func TestAProcessWithAnotherImageNeverRunsBesideARole(t *testing.T) {
+	const project = `services:
+  api: {build: ., command: uvicorn shop:app, ports: ['8000:8000']}
+  reaper: {build: {context: ., dockerfile: %s}, command: python reap.py}`
+	for _, c := range []struct{ dockerfile, broker, want string }{
+		{"Dockerfile", "redis", "1 [] []"},
+		{"reaper.Dockerfile", "redis", "0 [reaper] []"},
+		{"reaper.Dockerfile", "smtp", "0 [] [reaper]"},
+	} {
+		in := initIn(t, map[string]string{"compose.yaml": fmt.Sprintf(project, c.dockerfile), "Dockerfile": "FROM python", "reaper.Dockerfile": "FROM python"})
+		if _, err := in.UseImages(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		in.Propose()
+		in.Draft.Manifest.Broker.Kind, in.isGiven[Relay.Key()] = c.broker, true
+		in.Prepare(true)
+		in.addAllProcesses()
+		in.assignRoles(newActivity())
+		in.Finish()
+		m := in.Draft.Manifest
+		if got := fmt.Sprint(len(m.App.Beside), slices.Sorted(maps.Keys(m.Consumers)), slices.Sorted(maps.Keys(m.NotStarted))); got != c.want {
+			t.Errorf("%+v: got %s", c, got)
 		}
 	}
 }

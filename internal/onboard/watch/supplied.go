@@ -39,7 +39,7 @@ func (in *Init) Supplied() (lines []Proposed) {
 	add(m.App.Port != 0 && m.App.Port != in.appPort(), "app.port", strconv.Itoa(m.App.Port))
 	add(true, "relay.start", in.proposedRelay.Text)
 	add(m.Relay.Every > 0, "scheduled", "outboxtest runs the relay as a scheduler would")
-	for _, p := range in.sweepers {
+	for _, p := range in.startedSweepers() {
 		add(true, "beside", p.Text)
 	}
 	for _, a := range in.caches {

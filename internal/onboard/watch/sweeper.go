@@ -56,15 +56,29 @@ func (in *Init) doesPublisherHostSweepers() bool {
 	return relay.Every == 0 && !relay.Debezium.IsSet()
 }
 
+func (in *Init) hostOfSweepers() (key string, _ *manifest.Process) {
+	m := &in.Draft.Manifest
+	if m.Relay.InApp || !in.doesPublisherHostSweepers() {
+		return manifest.RoleApp, &m.App.Process
+	}
+	return manifest.RoleRelay, &m.Relay.Process
+}
+
+// canRunBeside is false for a process whose program may be missing in the image of the sweepers' host. It would fail unnoticed.
+func (in *Init) canRunBeside(p hints.Proposal) bool {
+	key, _ := in.hostOfSweepers()
+	host, _ := in.processOf(key)
+	return p.Image == "" || p.Image == host.Image
+}
+
+func (in *Init) startedSweepers() []hints.Proposal { return lists.Keep(in.sweepers, in.canRunBeside) }
+
 // applySweepers writes them into the manifest.
 func (in *Init) applySweepers() {
 	m := &in.Draft.Manifest
-	key, host := manifest.RoleRelay, &m.Relay.Process
-	if m.Relay.InApp || !in.doesPublisherHostSweepers() {
-		key, host = manifest.RoleApp, &m.App.Process
-	}
+	key, host := in.hostOfSweepers()
 	m.App.Beside, m.Relay.Beside = nil, nil
-	for i, p := range in.sweepers {
+	for i, p := range in.startedSweepers() {
 		c, env := commandBeside(p), map[string]variable{}
 		settings := in.withGivenSettings(p.Settings)
 		in.addFromFiles(env, settings)

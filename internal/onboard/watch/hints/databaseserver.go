@@ -21,7 +21,7 @@ type DatabaseServer struct {
 	Name, Source string
 	// Version is the series in the image's tag. Superuser is the user that the image creates, unless that is postgres. Each may be empty.
 	Version, Superuser string
-	// OwnImage is set if the image has more than the plain server.
+	// OwnImage is the key of WhyLeftOut for an image that has more than the plain server, or "".
 	OwnImage string
 	// Settings are those that a trial's server may get. WhyLeftOut has the reason for each other thing that the file says of the server.
 	Settings, WhyLeftOut map[string]string
@@ -89,7 +89,8 @@ func (r *reader) readPostgresImage(s service, server *DatabaseServer) {
 		server.Superuser = user
 	}
 	if !strings.HasPrefix(s.Image, "postgres") {
-		server.OwnImage = s.Image
+		server.OwnImage = "the image " + s.Image
+		server.WhyLeftOut[server.OwnImage] = "without the key server-images, the server has only the extensions that are installed on this machine"
 	}
 	if r.matches(`locale|lc-|encoding|-E`, s.Env["POSTGRES_INITDB_ARGS"]) {
 		server.WhyLeftOut["POSTGRES_INITDB_ARGS"] = "a trial's database has the encoding UTF8 and the locale C"

@@ -2,6 +2,7 @@ package hints
 
 import (
 	"cmp"
+	"fmt"
 	"io/fs"
 	"maps"
 	"path"
@@ -115,7 +116,7 @@ func (r *reader) proposeFromImage(s service, migrationByName map[string]*Schema)
 	p := Proposal{
 		Text: strings.Join(s.run().Words(), " "), Source: l.source, Command: s.run().Words(), Settings: r.completedSettingsOf(s), Origins: l.origins,
 		InactiveProfiles: s.InactiveProfiles, IsDeployed: true, name: s.Name, home: r.homeOf(s), written: written,
-		InImage: &manifest.Command{Dir: l.image.workDir},
+		InImage: &manifest.Command{Dir: l.image.workDir}, Image: r.imageOf(s),
 	}
 	for _, word := range written {
 		p.InImage.Run = append(p.InImage.Run, manifest.Escape(word))
@@ -132,6 +133,13 @@ func (r *reader) proposeFromImage(s service, migrationByName map[string]*Schema)
 		list := r.listFor(p)
 		*list = append(*list, p)
 	}
+}
+
+func (r *reader) imageOf(s service) string {
+	if b := r.buildOf(s); b.Dockerfile != "" || s.IsBuilt {
+		return fmt.Sprint(b.Context, b.Dockerfile, b.Target, b.Args)
+	}
+	return s.wholeImage
 }
 
 // ownCommand returns the words that tell what the process does.

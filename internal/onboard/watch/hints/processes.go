@@ -33,6 +33,8 @@ type Proposal struct {
 	IsDeployed bool
 	// InImage is nil unless the process runs [FromImages]. It has the command and the directory in the image.
 	InImage *manifest.Command
+	// Image is the same for two processes that run from one image. It is empty without InImage.
+	Image string
 
 	name, home string
 	written    []string // the command as its file has it
