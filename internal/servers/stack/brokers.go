@@ -67,14 +67,13 @@ func (s *Stack) startLocalBroker(ctx context.Context, d brokers.Descriptor, pool
 	if s.images.wanted(kind) != s.options.ImageByKind[kind] { // the pool has the server with which the session began
 		pool = nil
 	}
-	start := func(programs *isolate.Chroot) (err error) {
-		b, err = s.launchBroker(ctx, d, server.Options{Pool: pool, Programs: programs})
-		return err
-	}
-	if !isAuto(s.options.BrokerSource) {
+	if !d.CanBeUnpacked || !isAuto(s.options.BrokerSource) {
 		return s.launchBroker(ctx, d, server.Options{Pool: pool})
 	}
-	err := s.startPreferringImage(ctx, kind, d.DefaultImage, start)
+	err := s.startAsLocalProcess(ctx, kind, d.DefaultImage, func(programs *isolate.Chroot) (err error) {
+		b, err = s.launchBroker(ctx, d, server.Options{Pool: pool, Programs: programs})
+		return err
+	})
 	return b, err
 }
 

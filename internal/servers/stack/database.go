@@ -30,17 +30,24 @@ func (s *Stack) startDatabase(ctx context.Context, kind databases.Kind, dir stri
 		Options: server.Options{Dir: dir, Image: o.DatabaseImage, MaxLogBytes: o.MaxLogBytes, Guard: o.Guard, RunID: o.RunID},
 		Kind:    kind, URLOrStartMethod: o.DatabaseSource, BinDir: o.DatabaseBinDir, Version: o.DatabaseVersion, Settings: settings, Clock: s.Clock, FindEngine: s.containerEngine,
 	}
-	if !isAuto(s.options.DatabaseSource) || o.DatabaseBinDir != "" {
-		return engines.Of(kind).Start(ctx, options, o.DatabaseSeeds)
+	if isAuto(o.DatabaseSource) && o.DatabaseBinDir == "" {
+		if started, err := s.startLocalDatabase(ctx, options); !isMissing(err) {
+			return started, err
+		}
 	}
-	var started database.Server
-	err := s.startPreferringImage(ctx, string(kind), databases.Of(kind).DefaultImage, func(programs *isolate.Chroot) (err error) {
+	return engines.Of(kind).Start(ctx, options, o.DatabaseSeeds)
+}
+
+func (s *Stack) startLocalDatabase(ctx context.Context, o database.Options) (started database.Server, _ error) {
+	dir := o.Dir
+	o.URLOrStartMethod = Local
+	err := s.startAsLocalProcess(ctx, string(o.Kind), databases.Of(o.Kind).DefaultImage, func(programs *isolate.Chroot) (err error) {
 		// An attempt that fails leaves its files.
-		if options.Programs, options.Dir = programs, filepath.Join(dir, fmt.Sprintf("%.12s", programs.ID())); programs != nil {
-			err = makeServerDir(options.Dir)
+		if o.Programs, o.Dir = programs, filepath.Join(dir, fmt.Sprintf("%.12s", programs.ID())); programs != nil {
+			err = makeServerDir(o.Dir)
 		}
 		if err == nil {
-			started, err = engines.Of(kind).Start(ctx, options, o.DatabaseSeeds)
+			started, err = engines.Of(o.Kind).Start(ctx, o, s.options.DatabaseSeeds)
 		}
 		return err
 	})

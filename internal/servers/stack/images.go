@@ -62,29 +62,30 @@ func (i *serverImages) differences() []string {
 	return slices.Sorted(maps.Values(i.whyUnusedByKind))
 }
 
-// startPreferringImage calls start with the programs of the owner's image. If that fails, it calls start with nil, which stands for the
-// usual ways, and if those find no server, with the default image. Each report then names the image that was not used.
-func (s *Stack) startPreferringImage(ctx context.Context, kind, defaultImage string, start func(*isolate.Chroot) error) error {
+// startAsLocalProcess calls start with the programs of the owner's image. If that fails, it calls start with nil, which stands for this
+// machine's, and if it has none, with those of the default image. Each report names an image of the owner that was not used.
+//
+// If nothing works, the error wraps that of this machine's programs.
+func (s *Stack) startAsLocalProcess(ctx context.Context, kind, defaultImage string, start func(*isolate.Chroot) error) error {
+	var failure error
 	wanted := s.images.wanted(kind)
-	if wanted == "" {
-		s.images.note(kind, "", nil)
-		return start(nil)
+	if wanted != "" {
+		failure = s.startFromImage(ctx, wanted, start)
 	}
-	failure := s.startFromImage(ctx, wanted, start)
-	if failure != nil && ctx.Err() == nil {
-		err := start(nil)
-		if errors.As(err, new(*server.MissingError)) && s.startFromImage(ctx, defaultImage, start) == nil {
-			err = nil
-		}
-		if err != nil {
-			return errors.Join(fmt.Errorf("run the image %s: %w", wanted, failure), err)
-		}
-	} else if failure != nil {
+	if s.images.note(kind, wanted, failure); wanted != "" && (failure == nil || ctx.Err() != nil) {
 		return failure
 	}
-	s.images.note(kind, wanted, failure)
-	return nil
+	err := start(nil)
+	if s.options.OpenImage != nil && isMissing(err) && s.startFromImage(ctx, defaultImage, start) == nil {
+		return nil
+	}
+	if err != nil && failure != nil {
+		return errors.Join(fmt.Errorf("run the image %s: %w", wanted, failure), err)
+	}
+	return err
 }
+
+func isMissing(err error) bool { return errors.As(err, new(*server.MissingError)) }
 
 func (s *Stack) startFromImage(ctx context.Context, image string, start func(*isolate.Chroot) error) error {
 	programs, err := s.options.OpenImage(ctx, image)

@@ -22,7 +22,8 @@ func TestAnImageThatIsNotUsedIsNamed(t *testing.T) {
 		{"redis:5", []string{"redis:5", "machine"}, "redis:5 []"},
 		{"redis:5", []string{"machine", "redis:7"}, "machine " + named},
 		{"redis:5", []string{"redis:7"}, "redis:7 " + named},
-		{"redis:5", nil, "an error []"},
+		{"", []string{"redis:7"}, "redis:7 []"},
+		{"redis:5", nil, "an error " + named},
 	} {
 		var opened string
 		s := &Stack{images: newServerImages(map[string]string{"redis": c.wanted}), options: Options{OpenImage: func(_ context.Context, name string) (*isolate.Chroot, error) {
@@ -31,7 +32,7 @@ func TestAnImageThatIsNotUsedIsNamed(t *testing.T) {
 			}
 			return &isolate.Chroot{}, nil
 		}}}
-		err := s.startPreferringImage(t.Context(), "redis", "redis:7", func(programs *isolate.Chroot) error {
+		err := s.startAsLocalProcess(t.Context(), "redis", "redis:7", func(programs *isolate.Chroot) error {
 			if programs != nil {
 				return nil
 			}

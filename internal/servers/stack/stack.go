@@ -73,7 +73,8 @@ type Options struct {
 	DatabaseImage, BrokerImage string
 	// ImageByKind names the images whose programs run as local processes, unless another option chooses that server.
 	ImageByKind map[string]string
-	// OpenImage is needed only for those. Its result must share Dir, the seeds and the clock's folder. The caller closes it.
+	// OpenImage opens those, and the default image of a server that this machine lacks. It is nil if there are none.
+	// Its result must share Dir, the seeds and the clock's folder. The caller closes it.
 	OpenImage func(ctx context.Context, name string) (*isolate.Chroot, error)
 	// Dir is the folder for the servers' data and logs. Start creates it and Close removes it. Empty means a new
 	// folder in TempDir.

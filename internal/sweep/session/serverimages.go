@@ -45,6 +45,9 @@ func (s *Session) imageOpener(installClock func() (*clock.Library, error)) func(
 }
 
 func (s *Session) openServerImage(ctx context.Context, name string, shared []string) (_ *isolate.Chroot, err error) {
+	if isolate.Check(ctx, s.RoleCommand) != nil { // before minutes go into the pull
+		return nil, errors.New("this machine cannot isolate a process")
+	}
 	o := isolate.ChrootOptions{SelfCommand: s.RoleCommand, Guard: s.Guard}
 	if o.Folder, o.Env, err = s.containers.UnpackServer(ctx, name); err != nil {
 		return nil, err
