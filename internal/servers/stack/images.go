@@ -22,10 +22,6 @@ type serverImages struct {
 	wantedByKind, triedByKind, whyUnusedByKind map[string]string
 }
 
-func newServerImages(imageByKind map[string]string) *serverImages {
-	return &serverImages{wantedByKind: imageByKind, triedByKind: map[string]string{}, whyUnusedByKind: map[string]string{}}
-}
-
 // UseImages replaces [Options.ImageByKind] for the next calls of [Stack.UseDatabase] and [Stack.UseBroker].
 func (s *Stack) UseImages(imageByKind map[string]string) {
 	s.images.mu.Lock()
@@ -50,6 +46,9 @@ func (i *serverImages) hasChanged(kind string) bool {
 func (i *serverImages) note(kind, image string, failure error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+	if i.triedByKind == nil {
+		i.triedByKind, i.whyUnusedByKind = map[string]string{}, map[string]string{}
+	}
 	i.triedByKind[kind] = image
 	if delete(i.whyUnusedByKind, kind); failure != nil {
 		i.whyUnusedByKind[kind] = fmt.Sprintf("the image %s (%s)", image, strings.Join(strings.Fields(failure.Error()), " "))

@@ -26,7 +26,7 @@ func TestAnImageThatIsNotUsedIsNamed(t *testing.T) {
 		{"redis:5", nil, "an error " + named},
 	} {
 		var opened string
-		s := &Stack{images: newServerImages(map[string]string{"redis": c.wanted}), options: Options{OpenImage: func(_ context.Context, name string) (*isolate.Chroot, error) {
+		s := &Stack{images: serverImages{wantedByKind: map[string]string{"redis": c.wanted}}, options: Options{OpenImage: func(_ context.Context, name string) (*isolate.Chroot, error) {
 			if opened = name; !slices.Contains(c.working, name) {
 				return nil, errors.New("no such\nimage")
 			}

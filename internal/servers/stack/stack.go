@@ -102,7 +102,7 @@ type Stack struct {
 	WhyRealClock string
 
 	options            Options
-	images             *serverImages
+	images             serverImages
 	brokerImage        string      // empty unless the broker runs in a container
 	earlyStart         *earlyStart // nil once the broker has been asked for
 	dir                string
@@ -144,7 +144,7 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 	if !validRunID.MatchString(o.RunID) {
 		return nil, fmt.Errorf("the run id %q is not 1 to 24 lower-case letters and digits", o.RunID)
 	}
-	s := &Stack{options: o, images: newServerImages(o.ImageByKind)}
+	s := &Stack{options: o, images: serverImages{wantedByKind: o.ImageByKind}}
 	if err := s.createDataDir(); err != nil {
 		return nil, err
 	}
