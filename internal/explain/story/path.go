@@ -53,7 +53,9 @@ func (c pathChecks) mayHaveRowIn(table string) bool {
 // leavesRowAfterFault reports whether the order's row stays pending, and no publish of its event follows the last fault.
 func (c pathChecks) leavesRowAfterFault() bool {
 	t := c.publisher.trace
-	hasRow := len(t.hop.tables) > 0 && !c.lacksOutboxRow()
+	// An app that publishes after its commit polls no table, so only the route's lesson shows its outbox.
+	hasLearnedRow := slices.ContainsFunc(t.view.Trial.LearnedOutbox, func(table string) bool { return addsRowTo(t.orderCommit, table) })
+	hasRow := hasLearnedRow || len(t.hop.tables) > 0 && !c.lacksOutboxRow()
 	if !hasRow || c.publisher.firstFault == nil || t.cameInTheEnd {
 		return false
 	}

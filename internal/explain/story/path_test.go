@@ -71,6 +71,17 @@ func TestARowThatNobodyPublishesAfterAFaultIsTheCause(t *testing.T) {
 	}
 }
 
+func TestARowThatNobodyPollsIsTheCauseToo(t *testing.T) {
+	tell := func(outbox string) *Story {
+		s := scriptAfterRun(history.Baseline{})
+		s.events[0].Trial.LearnedOutbox = []string{outbox}
+		s.call("o1").commit(appDB, "o1", "insert orders", "insert outbox").seeCommitted("o1").pending(1)
+		return s.fault(faults.Kill, "relay.0").tell(properties.NoLostEvent, "", history.Lost)
+	}
+	expect(t, "the order has its row", tell("outbox"), "row-not-taken-up")
+	expect(t, "another table is the outbox", tell("jobs"), "")
+}
+
 func TestAStoryLeavesOutTheBackground(t *testing.T) {
 	tell := func(baseline history.Baseline) *Story {
 		s := scriptAfterRun(baseline).place("o1").commit(relayDB, "", "update heartbeat").commit(relayDB, "", "update locks")
