@@ -63,6 +63,7 @@ func TestAProgramSeesOnlyItsImage(t *testing.T) {
 	b := newImageBench(t)
 	b.expect("id -u; uname -n; pwd; cat /etc/one; test -e "+b.owner+" || echo , hidden >>/dev/stdout; touch /new", "4321 api-0 /work mine, hidden")
 	b.expect("test -e /new || echo fresh", "fresh")
+	b.expect("exec 3<>/dev/ptmx; ls /dev/pts", "0 ptmx")
 	if entries, _ := os.ReadDir(b.image.Folder); len(entries) != 3 {
 		t.Errorf("the image has changed: %v", entries)
 	}

@@ -148,11 +148,19 @@ func mountImage(q ImageRequest) (root, error) {
 }
 
 func (r root) completeDevices() error {
-	for name, target := range map[string]string{"fd": "", "stdin": "/0", "stdout": "/1", "stderr": "/2"} {
-		if err := r.inParentOf("/dev/"+name, func(parent int, base string) error { return unix.Symlinkat("/proc/self/fd"+target, parent, base) }); err != nil {
+	const files = "/proc/self/fd"
+	for name, target := range map[string]string{"fd": files, "stdin": files + "/0", "stdout": files + "/1", "stderr": files + "/2", "ptmx": "pts/ptmx"} {
+		if err := r.inParentOf("/dev/"+name, func(parent int, base string) error { return unix.Symlinkat(target, parent, base) }); err != nil {
 			return withPath("/dev/"+name, err)
 		}
 	}
+	terminals, err := r.openFolder("/dev/pts")
+	if err != nil {
+		return withPath("/dev/pts", err)
+	}
+	defer CloseAll([]int{terminals})
+	// Few programs need a terminal, such as the tools that restart a service when its sources change.
+	_ = unix.Mount("outboxtest", pathOfDescriptor(terminals), "devpts", unix.MS_NOSUID|unix.MS_NOEXEC, "newinstance,ptmxmode=0666,mode=0620")
 	sharedMemory, err := r.openFolder("/dev/shm")
 	if err != nil {
 		return withPath("/dev/shm", err)
