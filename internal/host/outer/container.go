@@ -119,7 +119,7 @@ func restrictsUserNamespaces() bool {
 }
 
 // rightsFor returns what the container needs to make namespaces. The user is nil unless the bridge starts as root, and has to start the
-// command as that user. docs/security.md lists these rights.
+// command as that user. docs/start/security.md lists these rights.
 func rightsFor(user syscall.Credential, traits engine.Traits, isRestricted bool) (_ engine.Rights, userOfCommand *syscall.Credential) {
 	rights := engine.Rights{User: user, SecurityOptions: []string{"no-new-privileges", "seccomp=unconfined"}}
 	if traits.HasAppArmor { // the engine's profile forbids every mount
