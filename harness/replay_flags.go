@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -32,6 +33,7 @@ func (o Options) ReplayFlags() (words []string) {
 	add("broker", o.Broker)
 	add("broker-image", o.BrokerImage)
 	add("registry", o.Registry)
+	add("outer", outer.ChosenImage())
 	if o.RealClock {
 		add("clock", string(manifest.ClockReal))
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 )
 
 // nextCommand returns a command for the user to run next. It keeps the flags that have chosen the database, without a password.
@@ -16,7 +17,7 @@ func (f *serverFlags) nextCommand(words ...string) string {
 		}
 		o.Database = u.String()
 	}
-	for _, flag := range [][2]string{{"--database", o.Database}, {"--database-bin", o.DatabaseBin}, {"--database-image", o.DatabaseImage}, {"--" + outerFlag, f.outer}} {
+	for _, flag := range [][2]string{{"--database", o.Database}, {"--database-bin", o.DatabaseBin}, {"--database-image", o.DatabaseImage}, {"--" + outerFlag, outer.ChosenImage()}} {
 		if flag[1] != "" && flag[1] != serverSourceAuto {
 			words = append(words, flag[:]...)
 		}

@@ -58,7 +58,7 @@ func sharedFlagGroups() []flagGroup {
 		newFlagGroup("What counts as a failure", "known accept partial-ok allow-warnings"),
 		newFlagGroup("Time and speed", "budget jobs shard clock chain replays"),
 		newFlagGroup("Servers", "database database-bin postgres postgres-bin broker"),
-		newFlagGroup("Container images", "database-image postgres-image broker-image registry pull"),
+		newFlagGroup("Container images", "database-image postgres-image broker-image registry pull outer"),
 		newFlagGroup("Help", "help"),
 	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -75,6 +76,11 @@ func (c *initCommand) chooseImages(ctx context.Context, o harness.Options) (err 
 	if choice.why == "" {
 		return nil
 	}
+	if outer.IsInside() && !choice.isForced {
+		choice.why = strings.Replace(choice.why, "this machine", "the outer container", 1)
+	} else if outer.IsInside() && outer.ChosenImage() == "" { // the command outside has added the flag
+		choice.why = "the outer container has none of its programs"
+	}
 	c.linePrinter.printLabeledLine("images", "%s, so the service runs from the images of its compose file", choice.why)
 	choice.proposedServices, err = c.service.UseImages(ctx)
 	return err
@@ -82,7 +88,7 @@ func (c *initCommand) chooseImages(ctx context.Context, o harness.Options) (err 
 
 // moveOutForImages returns nil unless only the outer container can isolate the service.
 func (c *initCommand) moveOutForImages(ctx context.Context, o harness.Options) *moveOutError {
-	if c.skipsIsolation || c.startsNothing || !c.service.CanUseImages() || !canMoveOut(o) {
+	if isolatesNothing := c.skipsIsolation || c.startsNothing; isolatesNothing || !c.service.CanUseImages() || !canMoveOut(o) {
 		return nil
 	}
 	move := c.app.moveOutUnlessIsolating(ctx, c.service.ServerImages())

@@ -25,9 +25,8 @@ const outerFlag, outerEnvVar = "outer", "OUTBOXTEST_OUTER"
 type outerMode string
 
 const (
-	outerAuto   outerMode = "auto"
-	outerAlways outerMode = "always"
-	outerNever  outerMode = "never"
+	outerAuto  outerMode = "auto"
+	outerNever outerMode = "never"
 )
 
 // outerChoice is set before a subcommand runs.
@@ -60,7 +59,7 @@ func (a *cliApp) chooseOuter(cmd *cobra.Command, _ []string) error {
 	if a.outer.mode == outerAuto || a.outer.mode == outerNever || cmd.Flags().Changed("clean") {
 		return nil
 	}
-	return &moveOutError{why: errors.New("--outer asks for it")}
+	return &moveOutError{why: errors.New("you have named an image for the outer container")}
 }
 
 // moveOutUnlessIsolating returns nil if the subcommand goes on here.
@@ -85,7 +84,7 @@ func (a *cliApp) runInOuter(ctx context.Context, args []string, move *moveOutErr
 		a.shutdownWaitMessage.Store("the command in the outer container to stop")
 		fmt.Fprintf(a.stderr, "outboxtest: %v, so the command runs in a container of %s\n", move.why, image)
 	}}
-	if move.isOptional {
+	if o.IsImageChosen = a.outer.mode != outerAuto; move.isOptional {
 		o.Args = slices.Insert(slices.Clone(args), slices.Index(args, "init")+1, "--"+imagesFlag)
 	}
 	for number, file := range a.files {
@@ -98,13 +97,13 @@ func (a *cliApp) runInOuter(ctx context.Context, args []string, move *moveOutErr
 	}
 	status, err = session.RunInOuter(ctx, a.outer.engine, o)
 	if errors.As(err, new(outer.StartError)) {
-		err = fmt.Errorf("%v, and the outer container does not start: %w", move.why, err)
+		err = fmt.Errorf("%w, and the outer container does not start: %w\n  see: docs/guides/outer.md; --outer IMAGE chooses its image", move.why, err)
 	}
 	return status, err
 }
 
 func (c outerChoice) images(imageByKind map[string]string) []string {
-	if c.mode != outerAuto && c.mode != outerAlways {
+	if c.mode != outerAuto {
 		return []string{string(c.mode)}
 	}
 	images := []string{databases.Of(databases.Postgres).DefaultImage}

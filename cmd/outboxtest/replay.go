@@ -24,6 +24,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -129,6 +130,8 @@ type replayInput struct {
 	source   string
 	target   targets.Target
 	scenario scenario.Scenario
+	// differences is what the servers of its replay have lacked.
+	differences []string
 }
 
 // loadInputs reads every scenario that the argument names, so that a mistake shows before the first server starts.
@@ -142,7 +145,7 @@ func (c *replayCommand) loadInputs(cmd *cobra.Command, argument string, o harnes
 		if err != nil {
 			return nil, err
 		}
-		inputs = append(inputs, replayInput{source, target, sc})
+		inputs = append(inputs, replayInput{source: source, target: target, scenario: sc})
 	}
 	return inputs, nil
 }
@@ -164,6 +167,7 @@ func (c *replayCommand) replay(ctx context.Context, in replayInput, o harness.Op
 	first.Database.Kind = cmp.Or(in.scenario.Database, in.target.Database.Kind)
 	err := c.app.withHarnessSession(ctx, o.For(first), func(s *harness.Session) (err error) {
 		replayed, err = s.Replay(ctx, in.target, in.scenario, c.replayCount, o)
+		in.differences = session.Of(session.Handle(*s)).Stacks[0].Differences()
 		return err
 	})
 	if err != nil {
@@ -185,7 +189,7 @@ func (c *replayCommand) writeReplay(out output.Output, dir string, in replayInpu
 	}
 	result := saved.toResult(targetName, c.commandLine(source), sc, elapsed)
 	report.SetUnjudgedProcesses(&result, in.target.Manifest, replayed.History)
-	result.NotReproduced = manifest.NotReproduced(in.target, "")
+	result.NotReproduced = append(manifest.NotReproduced(in.target, ""), in.differences...)
 	var page string
 	if saved.HistoryFile != "" && saveErr == nil {
 		page, saveErr = output.SavePage(replayOutputPath(dir, source, ".html"), result)

@@ -34,7 +34,7 @@ type serverFlags struct {
 	// unvalidatedOptions holds the options exactly as the flags set them.
 	unvalidatedOptions harness.Options
 	verbose            bool
-	clock, outer       string
+	clock              string
 }
 
 func (f *serverFlags) addToCommand(cmd *cobra.Command) {
@@ -52,8 +52,8 @@ func (f *serverFlags) addToCommand(cmd *cobra.Command) {
 	set.StringVar(&o.BrokerImage, "broker-image", "", "run the broker in a container from `IMAGE`, such as rabbitmq:4 (default with --broker container: the official image)")
 	set.StringVar(&o.Registry, "registry", "", "pull from `HOST/PATH` every image whose name has no registry")
 	set.StringVar(&o.Pull, "pull", "missing", "`WHEN` to pull images: missing, always or never")
-	set.StringVar(&f.outer, outerFlag, cmp.Or(os.Getenv(outerEnvVar), string(outerAuto)), "`WHEN` outboxtest runs itself in one container: auto (for unpacked images, "+
-		"where this machine cannot isolate), always, never, or the name of that container's image; "+outerEnvVar+" sets the default")
+	set.String(outerFlag, cmp.Or(os.Getenv(outerEnvVar), string(outerAuto)), "`WHEN` outboxtest runs itself in one container: auto (for unpacked images, "+
+		"where this machine cannot isolate), never, or the name of an image in which it always does; "+outerEnvVar+" sets the default")
 	set.StringVar(&f.clock, "clock", string(manifest.ClockAuto), "the `KIND` of clock: auto skips the time in which the target only waits, wherever that works; real never does")
 	set.StringVar(&o.Out, "out", harness.DefaultOut, "write the HTML report, scenarios, histories and logs of the run to `DIR`")
 	set.BoolVar(&f.verbose, "verbose", false, "log what the harness does to standard error")

@@ -51,7 +51,7 @@ func NewProject(folders ...string) *Project {
 }
 
 func (p *Project) addFolder(root string) {
-	count := 0
+	count, records := 0, []string{}
 	_ = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		switch count++; {
 		case count > maxFiles:
@@ -59,12 +59,27 @@ func (p *Project) addFolder(root string) {
 		case err != nil || path == root:
 		case d.IsDir() && dependencyFolder.MatchString(d.Name()):
 			return fs.SkipDir
+		case strings.HasSuffix(path, ".dist-info/RECORD"):
+			records = append(records, path)
 		case !d.Type().IsRegular() || buildOutput.MatchString(path[len(root):]):
 		case !slices.Contains(p.pathsByName[d.Name()], path):
 			p.pathsByName[d.Name()] = append(p.pathsByName[d.Name()], path)
 		}
 		return nil
 	})
+	for _, record := range records {
+		p.removeInstalledFiles(record)
+	}
+}
+
+// removeInstalledFiles takes the list that pip keeps of a package, because --target gives its folder any name.
+func (p *Project) removeInstalledFiles(record string) {
+	list, _ := os.ReadFile(record) // without it, a library's line may be shown
+	for line := range strings.Lines(string(list)) {
+		name, _, _ := strings.Cut(line, ",")
+		installed := filepath.Join(record, "../..", name)
+		p.pathsByName[filepath.Base(name)] = slices.DeleteFunc(p.pathsByName[filepath.Base(name)], func(path string) bool { return path == installed })
+	}
 }
 
 func withoutLinks(path string) string {

@@ -56,6 +56,9 @@ func describeContainer(ctx context.Context, o Options) (spec engine.AttachedSpec
 	c.SharedPaths = firstEntriesOf(spec.SharedFolders)
 	c.Env = append(slices.DeleteFunc(os.Environ(), ownEnvPattern.MatchString),
 		"PWD="+c.Dir, "TMPDIR="+tempDir, "XDG_CACHE_HOME="+spec.OwnedDir, terminalsEnvVar+"="+strings.Trim(fmt.Sprint(o.Terminals), "[]"))
+	if o.IsImageChosen {
+		c.Env = append(c.Env, chosenImageEnvVar+"="+spec.Image)
+	}
 	return spec, c, nil
 }
 

@@ -23,7 +23,9 @@ type Options struct {
 	Guard  *proc.Guard
 	// Images are tried in their order. Each needs sh, cp and sleep.
 	Images []string
-	Args   []string
+	// IsImageChosen means that the user has named the image.
+	IsImageChosen bool
+	Args          []string
 	// Stdin is nil unless the command may ask a question.
 	Stdin          io.Reader
 	Stdout, Stderr *os.File

@@ -21,6 +21,9 @@ import (
 // IsInside reports whether this process runs in the outer container.
 func IsInside() bool { return os.Getenv(socketEnvVar) != "" }
 
+// ChosenImage returns the image of the container around this process, or "" unless the user has named it.
+func ChosenImage() string { return os.Getenv(chosenImageEnvVar) }
+
 // IsTerminalOnHost reports whether a standard stream of the inner command leads to a terminal.
 func IsTerminalOnHost(f *os.File) bool {
 	return IsInside() && slices.Contains(strings.Fields(os.Getenv(terminalsEnvVar)), strconv.Itoa(int(f.Fd())))

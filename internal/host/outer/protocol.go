@@ -26,6 +26,8 @@ const (
 	socketEnvVar = "OUTBOXTEST_OUTER_SOCKET"
 	// terminalsEnvVar has the numbers of those standard streams that are terminals on the host.
 	terminalsEnvVar = "OUTBOXTEST_OUTER_TERMINALS"
+	// chosenImageEnvVar has the name of the container's image, if the user has named it.
+	chosenImageEnvVar = "OUTBOXTEST_OUTER_IMAGE"
 	// addedEnvVar has the variables that a stand-in's command gets beside the host's.
 	addedEnvVar = "OUTBOXTEST_OUTER_ENV"
 )

@@ -217,20 +217,28 @@ func describeServers(s *session.Session) string {
 	place, broker := " of this machine, started for this run", ", started for this run"
 	if image := st.Database.Image(); image != "" {
 		place = " in a container of " + image
+	} else if image := st.UnpackedImage(string(st.Database.Descriptor().Kind)); image != "" {
+		place = " from the image " + image
 	} else if !st.Database.IsManaged() {
 		place = " at " + st.Database.Addr() + ", given by URL"
 	} else if s.Options.Stack.DatabaseSource == "embedded" {
 		place = ", downloaded, started for this run"
 	}
+	var lacks string
+	for _, phrase := range st.Differences() {
+		lacks += "; not reproduced: " + phrase
+	}
 	if d := st.Broker.Descriptor(); d.IsAbsent {
-		return fmt.Sprintf("%s %s%s; %s", st.Database.Descriptor().DisplayName, st.Database.Version(), place, d.DisplayName)
+		return fmt.Sprintf("%s %s%s; %s%s", st.Database.Descriptor().DisplayName, st.Database.Version(), place, d.DisplayName, lacks)
 	}
 	if image := st.BrokerImage(); image != "" {
 		broker = " in a container of " + image
+	} else if image := st.UnpackedImage(string(st.Broker.Descriptor().Kind)); image != "" {
+		broker = " from the image " + image
 	} else if !st.Broker.IsManaged() {
 		broker = " at " + st.Broker.Addr() + ", given by URL"
 	}
-	return fmt.Sprintf("%s %s%s; %s %s%s", st.Database.Descriptor().DisplayName, st.Database.Version(), place, st.Broker.Descriptor().DisplayName, st.Broker.Version(), broker)
+	return fmt.Sprintf("%s %s%s; %s %s%s", st.Database.Descriptor().DisplayName, st.Database.Version(), place, st.Broker.Descriptor().DisplayName, st.Broker.Version(), broker+lacks)
 }
 
 // describeSchema says how the target's schema was created.

@@ -146,7 +146,7 @@ func (in *Init) fitToApp() {
 	if !m.Isolate {
 		return
 	}
-	if m.App.Port = in.appPort(); in.port != 0 {
+	if m.App.Port = in.appPort(); in.port != 0 && in.port == m.App.Port {
 		in.Draft.Note("app.port", "Your request has this port.")
 	} else {
 		in.Draft.Note("app.port", "The service of %s has this port.", in.app().Source)

@@ -114,11 +114,12 @@ func (in *Init) assignRoles(seen *activity) {
 func (in *Init) isGivenConsumer(key string) bool { return in.proposedConsumers[key].Text == "" }
 
 func (in *Init) staysConsumer(c manifest.ConsumerProgram, seen *activity) bool {
+	needsOwnImage := !seen.of(c.Key).hasFinished && !in.canRunBeside(in.proposedConsumers[c.Key])
 	switch p := seen.of(c.Key); {
 	case p.hasDeliveries, c.Database != nil: // no other role can have a database of its own
 		return true
 	// A process beside the publisher has neither a network nor an image of its own.
-	case p.sentCount == 0 && (seen.sharesPort(c.Key) || !p.hasFinished && !in.canRunBeside(in.proposedConsumers[c.Key])):
+	case p.sentCount == 0 && (seen.sharesPort(c.Key) || needsOwnImage):
 		return true
 	case !in.isGivenConsumer(c.Key):
 		return p.hasSubscribed && p.sentCount == 0

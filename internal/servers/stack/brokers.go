@@ -56,7 +56,7 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 	b, err := s.startBrokerContainer(ctx, d)
 	if err != nil {
 		missing.Attempts = append(missing.Attempts, server.FailedStart{StartMethod: "a container", Err: err})
-		return nil, missing
+		return nil, s.images.explain(string(d.Kind), missing)
 	}
 	return b, nil
 }

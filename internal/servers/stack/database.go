@@ -35,7 +35,8 @@ func (s *Stack) startDatabase(ctx context.Context, kind databases.Kind, dir stri
 			return started, err
 		}
 	}
-	return engines.Of(kind).Start(ctx, options, o.DatabaseSeeds)
+	started, err := engines.Of(kind).Start(ctx, options, o.DatabaseSeeds)
+	return started, s.images.explain(string(kind), err)
 }
 
 func (s *Stack) startLocalDatabase(ctx context.Context, o database.Options) (started database.Server, _ error) {

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
 
@@ -17,9 +17,17 @@ import (
 
 // serverImages is safe for concurrent use, because the database and the broker start side by side.
 type serverImages struct {
-	mu sync.Mutex
-	// All maps are by the kind of server. triedByKind has what wantedByKind had when the running server started.
-	wantedByKind, triedByKind, whyUnusedByKind map[string]string
+	mu           sync.Mutex
+	wantedByKind map[string]string
+	startByKind  map[string]imageStart
+}
+
+// imageStart is what became of the images at the last start of a kind of server.
+type imageStart struct {
+	// used is "" unless the server runs from an image.
+	wanted, used string
+	// failures begins with that of the wanted image, if there is one.
+	failures []server.FailedStart
 }
 
 // UseImages replaces [Options.ImageByKind] for the next calls of [Stack.UseDatabase] and [Stack.UseBroker].
@@ -29,69 +37,96 @@ func (s *Stack) UseImages(imageByKind map[string]string) {
 	s.images.wantedByKind = imageByKind
 }
 
+// UnpackedImage returns the image whose programs the server of a kind runs as local processes, or "".
+func (s *Stack) UnpackedImage(kind string) string {
+	start, _ := s.images.lastStart(kind)
+	return start.used
+}
+
 func (i *serverImages) wanted(kind string) string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.wantedByKind[kind]
 }
 
+func (i *serverImages) lastStart(kind string) (_ imageStart, hasStarted bool) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	start, hasStarted := i.startByKind[kind]
+	return start, hasStarted
+}
+
 func (i *serverImages) hasChanged(kind string) bool {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	tried, hasTried := i.triedByKind[kind]
-	return hasTried && tried != i.wantedByKind[kind]
+	start, hasStarted := i.lastStart(kind)
+	return hasStarted && start.wanted != i.wanted(kind)
 }
 
-// note takes nil if the image is in use.
-func (i *serverImages) note(kind, image string, failure error) {
+func (i *serverImages) note(kind string, start imageStart) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.triedByKind == nil {
-		i.triedByKind, i.whyUnusedByKind = map[string]string{}, map[string]string{}
+	if i.startByKind == nil {
+		i.startByKind = map[string]imageStart{}
 	}
-	i.triedByKind[kind] = image
-	if delete(i.whyUnusedByKind, kind); failure != nil {
-		i.whyUnusedByKind[kind] = fmt.Sprintf("the image %s (%s)", image, strings.Join(strings.Fields(failure.Error()), " "))
-	}
+	i.startByKind[kind] = start
 }
 
-func (i *serverImages) differences() []string {
+func (i *serverImages) differences() (phrases []string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return slices.Sorted(maps.Values(i.whyUnusedByKind))
+	for _, start := range i.startByKind {
+		if start.wanted != "" && len(start.failures) > 0 {
+			f := start.failures[0]
+			phrases = append(phrases, fmt.Sprintf("%s (%s)", f.StartMethod, strings.Join(strings.Fields(f.Err.Error()), " ")))
+		}
+	}
+	slices.Sort(phrases)
+	return phrases
+}
+
+// explain adds the images that were tried to the error of a server that no way has started.
+func (i *serverImages) explain(kind string, err error) error {
+	start, _ := i.lastStart(kind)
+	missing, isMissing := errors.AsType[*server.MissingError](err)
+	if !isMissing || start.wanted == "" && !outer.IsInside() {
+		return err
+	}
+	missing.Attempts = slices.Concat(start.failures, missing.Attempts)
+	if len(start.failures) > 0 {
+		missing.Fix = "name an image of " + missing.Server + " that the container engine has or can pull, in the compose file and under server-images"
+	}
+	return missing
 }
 
 // startAsLocalProcess calls start with the programs of the owner's image. If that fails, it calls start with nil, which stands for this
-// machine's, and if it has none, with those of the default image. Each report names an image of the owner that was not used.
-//
-// If nothing works, the error wraps that of this machine's programs.
+// machine's, and if it has none, with those of the default image. If nothing works, the error is that of this machine's programs.
 func (s *Stack) startAsLocalProcess(ctx context.Context, kind, defaultImage string, start func(*isolate.Chroot) error) error {
-	var failure error
-	wanted := s.images.wanted(kind)
-	if wanted != "" {
-		failure = s.startFromImage(ctx, wanted, start)
+	result := imageStart{wanted: s.images.wanted(kind)}
+	defer func() { s.images.note(kind, result) }()
+	startsFrom := func(image string) bool {
+		if image == "" || s.options.OpenImage == nil {
+			return false
+		}
+		programs, err := s.options.OpenImage(ctx, image)
+		if err == nil {
+			err = start(programs)
+		}
+		if err != nil {
+			result.failures = append(result.failures, server.FailedStart{StartMethod: "the image " + image, Err: err})
+			return false
+		}
+		result.used = image
+		return true
 	}
-	if s.images.note(kind, wanted, failure); wanted != "" && (failure == nil || ctx.Err() != nil) {
-		return failure
-	}
-	err := start(nil)
-	if s.options.OpenImage != nil && isMissing(err) && s.startFromImage(ctx, defaultImage, start) == nil {
+	if startsFrom(result.wanted) {
 		return nil
 	}
-	if err != nil && failure != nil {
-		return errors.Join(fmt.Errorf("run the image %s: %w", wanted, failure), err)
+	err := start(nil)
+	if isMissing(err) && defaultImage != result.wanted && startsFrom(defaultImage) {
+		return nil
 	}
 	return err
 }
 
 func isMissing(err error) bool { return errors.As(err, new(*server.MissingError)) }
-
-func (s *Stack) startFromImage(ctx context.Context, image string, start func(*isolate.Chroot) error) error {
-	programs, err := s.options.OpenImage(ctx, image)
-	if err != nil {
-		return err
-	}
-	return start(programs)
-}
 
 func isAuto(source string) bool { return source == "" || source == Auto }

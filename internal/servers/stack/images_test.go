@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
@@ -41,7 +42,7 @@ func TestAnImageThatIsNotUsedIsNamed(t *testing.T) {
 			}
 			return nil
 		})
-		if err != nil {
+		if err != nil && strings.Contains(s.images.explain("redis", err).Error(), "the image redis:5: no such") {
 			opened = "an error"
 		}
 		if got := fmt.Sprint(opened, " ", s.Differences()); got != c.want {

@@ -118,7 +118,7 @@ func idleTransactions(h []history.Event, timeout time.Duration) (timers []Timer)
 	for _, x := range history.NewView(h).Exchanges() {
 		isLeftOpen := x.Server() == faults.Postgres && x.RunsInTx() && x.EndOfTransaction() == nil
 		closedSeq, isClosed := closedSeqByConn[x.Conn]
-		if isLeftOpen && x.First.Seq < lastStepSeq && (!isClosed || closedSeq > lastStepSeq) {
+		if spansStep := x.First.Seq < lastStepSeq && (!isClosed || closedSeq > lastStepSeq); isLeftOpen && spansStep {
 			timers = lists.AppendNew(timers, Timer{Kind: IdleTransaction, Role: x.Role(), Length: timeout})
 		}
 	}

@@ -60,7 +60,9 @@ func (r *parsedRun) appExchangesOf(token string, step int) (list history.Exchang
 	for _, e := range r.exchanges {
 		isDuringCall := e.First.Seq <= lastSeq
 		isOnOwnConn := isOwnConn[e.Conn] || mayBeOnAnyConn && e.Server() == faults.Postgres
-		isOwn := isOnOwnConn && isDuringCall && e.IsWork() || e.IsPublish() && e.HasOrder(token) && (isDuringCall || r.publisherRole != faults.App)
+		isOwnRequest, publishesEvent := isOnOwnConn && isDuringCall && e.IsWork(), e.IsPublish() && e.HasOrder(token)
+		isOwnPublish := publishesEvent && (isDuringCall || r.publisherRole != faults.App)
+		isOwn := isOwnRequest || isOwnPublish
 		isOfStep := e.IsOf(faults.App) && r.stepOf(e) == step
 		if isOwn && isOfStep && !isSessionSetup(e) {
 			list = append(list, e)
