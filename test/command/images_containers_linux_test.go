@@ -186,6 +186,44 @@ func TestContainerInitTakesTheImageOfTheDatabase(t *testing.T) {
 	}
 }
 
+// The image's pg_restore reads the archive. With two jobs and a slow migration, its pg_dump and its psql copy the schema.
+func TestContainerADumpLoadsOnTheImageOfTheDatabase(t *testing.T) {
+	p := newShop(t)
+	p.expect(statusPass, []string{"init", "--yes", "--no-quick", "--start", "python3 service.py", "--request", shopRequest})
+	manifest := "server-images: {postgres: '" + pgvectorImage() + "'}\n" + textOf(t, filepath.Join(p.dir, "outbox.yaml"))
+	withSchema := func(schema string) {
+		p.write("outbox.yaml", strings.Replace(manifest, "files: [schema.sql]", schema, 1))
+	}
+	for _, format := range []string{"custom", "directory"} {
+		withSchema("files: [schema.sql]\n  run: [pg_dump, --format=" + format + ", --file=" + format + ", '{{.Database.URL}}']")
+		p.expect(statusPass, []string{"doctor", "outbox.yaml", "--database", "local"})
+		withSchema("files: [" + format + "]\n  run: [sh, -c, 'sleep 3; echo >>migrations']")
+		p.expect(statusViolated, []string{"run", "outbox.yaml", "--quick", "--faults", "kill", "--jobs", "2", "--json", "result.json"}, "marked-before-publish")
+		if result := textOf(t, filepath.Join(p.dir, "result.json")); strings.Contains(result, "not_reproduced") {
+			t.Errorf("the database has not come from its image: %s", result)
+		}
+	}
+	if runs := len(textOf(t, filepath.Join(p.dir, "migrations"))); runs != 2 {
+		t.Errorf("the migration has run %d times in two runs", runs)
+	}
+}
+
+func TestContainerInitTakesAServiceInAnotherFolder(t *testing.T) {
+	p := newProject(t, map[string]string{".": "testdata/siblings", "orders": shopExample + "/vendor", "loyalty": shopExample + "/vendor"})
+	p.env = append(p.env, "DATABASE_IMAGE="+pgvectorImage())
+	for _, file := range []string{"orders/schema.sql", "orders/depot.py", "loyalty/depot.py"} {
+		p.write(file, textOf(t, "testdata/depot/"+filepath.Base(file)))
+	}
+	p.write("requests.http", "POST http://localhost:18000/orders\n\n{\"ref\": \"a1\"}\n")
+	p.expect(statusPass, []string{"init", "--yes", "--images", "--no-quick", "--requests", "requests.http"})
+	manifest := textOf(t, filepath.Join(p.dir, "outbox.yaml"))
+	for _, want := range []string{"loyalty/tables.sql", "*.events -> consumers.loyalty set points", "postgres: " + pgvectorImage()} {
+		if !strings.Contains(strings.ReplaceAll(manifest, "'", ""), want) {
+			t.Errorf("the manifest lacks %q: %s", want, manifest)
+		}
+	}
+}
+
 // The image of NATS has only a static Go program.
 func TestContainerImageOffTheClockIsNamed(t *testing.T) {
 	p := newShop(t)

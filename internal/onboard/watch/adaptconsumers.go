@@ -3,6 +3,7 @@ package watch
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -34,15 +35,18 @@ func (in *Init) addOwnDatabases(f *Findings) string {
 	return strings.Join(why, " ")
 }
 
-// schemasFor returns the ways in which a consumer's tables may be created. Those in a folder that its command names come first.
-// The app's comes last, because two services may share their migrations.
+// schemasFor returns the ways in which a consumer's tables may be created. The migration that it waits for comes first, then those
+// in a folder that its command names. The app's comes last, because two services may share their migrations.
 func (in *Init) schemasFor(c manifest.ConsumerProgram) []hints.Schema {
 	ofApp := in.Draft.Manifest.Schema
 	ofApp.ByApp = false
 	var near, others []hints.Schema
+	awaited := in.proposedConsumers[c.Key].Migration
 	for _, s := range in.Folder.Schemas {
 		switch folder, _, isInFolder := strings.Cut(s.Source, "/"); {
 		case slices.Equal(s.Schema.Files, ofApp.Files) && slices.Equal(s.Schema.Run, ofApp.Run) && s.Schema.Dir == ofApp.Dir:
+		case awaited != nil && s.Source == awaited.Source:
+			near = slices.Insert(near, 0, s)
 		case isInFolder && strings.Contains(strings.Join(c.Start, " "), folder):
 			near = append(near, s)
 		default:
@@ -53,6 +57,15 @@ func (in *Init) schemasFor(c manifest.ConsumerProgram) []hints.Schema {
 		others = append(others, hints.Schema{Schema: ofApp, Source: "the app's schema"})
 	}
 	return slices.Concat(near, others)
+}
+
+// failIfConsumerMissesTable is for a recording, which waits for no effect. Such a consumer may stay alive and retry for ever.
+func (f *Findings) failIfConsumerMissesTable() {
+	for _, key := range slices.Sorted(maps.Keys(f.Consumers)) {
+		if f.Failure == nil && !f.WasStopped && f.Consumers[key].MissingTableError != "" {
+			f.FailedProgram, f.Failure = key, &diagnosis.Failure{Step: diagnosis.Applied, What: key + " has asked for a table that its database lacks"}
+		}
+	}
 }
 
 // tryNextConsumerSchema takes the next way to create the tables of a consumer that has failed for lack of them. The result

@@ -25,7 +25,7 @@ func (in *Init) describeOwnersDatabase() {
 	for name := range server.Settings {
 		d.NotReproduced[name] = "init has not tried it"
 	}
-	if in.Draft.Manifest.ServerImages[string(server.Kind)] != "" {
+	if server.Image != "" && in.Draft.Manifest.ServerImages[string(server.Kind)] == server.Image {
 		delete(d.NotReproduced, server.OwnImage)
 	}
 	source := server.Source

@@ -200,6 +200,7 @@ func (r *Recorder) starterOn(s *session.Session) starter {
 		}
 		found.Attempts = r.last.seen.withoutCallsToSelf(found.Attempts)
 		found.LacksTables = found.LacksTables || r.last.lacksTables
+		found.failIfConsumerMissesTable()
 		if found.otherPort == 0 && len(r.in.missingReceivers(found.Attempts)) > 0 { // the service is not to blame for a refused call
 			found.Failure, found.WasStopped = nil, true
 		}

@@ -57,9 +57,9 @@ func (in *Init) addWithoutBroker(others []hints.Deployed) {
 }
 
 // whyNotRecorded returns "" for a process that belongs to the service. A repository may hold many services, of which the owner has
-// installed one. Their workers may take its events, so they run unless the user has named the workers.
+// installed one. Their workers may take its events, so they run unless the user has named the workers. An image needs no installing.
 func (in *Init) whyNotRecorded(d hints.Deployed) string {
-	isWorker := slices.ContainsFunc(slices.Concat(in.Folder.Relays, in.Folder.Consumers), d.Is)
+	isWorker := d.UsesBroker || slices.ContainsFunc(slices.Concat(in.Folder.Relays, in.Folder.Consumers), d.Is)
 	hasGivenWorkers := in.isGiven[Relay.Key()] || in.isGiven[Consumer.Key()]
 	switch {
 	case in.mayBeGiven(d):

@@ -19,6 +19,8 @@ const spareServerName = `(?i)test|replica|standby`
 type DatabaseServer struct {
 	Kind         databases.Kind
 	Name, Source string
+	// Image is empty if the compose file builds it.
+	Image string
 	// Version is the series in the image's tag. Superuser is the user that the image creates, unless that is postgres. Each may be empty.
 	Version, Superuser string
 	// OwnImage is the key of WhyLeftOut for an image that has more than the plain server, or "".
@@ -28,7 +30,12 @@ type DatabaseServer struct {
 }
 
 // DatabaseServerOf returns the server that the settings name, or else the first of this dialect. It is zero if there is none.
-func (f Folder) DatabaseServerOf(dialect databases.Dialect, settings []Setting) (first DatabaseServer) {
+func (f Folder) DatabaseServerOf(dialect databases.Dialect, settings []Setting) DatabaseServer {
+	server, _ := f.databaseServerNamedBy(dialect, settings)
+	return server
+}
+
+func (f Folder) databaseServerNamedBy(dialect databases.Dialect, settings []Setting) (first DatabaseServer, isNamed bool) {
 	for _, server := range f.databaseServers {
 		if databases.Of(server.Kind).Dialect != dialect {
 			continue
@@ -38,12 +45,12 @@ func (f Folder) DatabaseServerOf(dialect databases.Dialect, settings []Setting) 
 			return host == server.Name
 		}
 		if slices.ContainsFunc(settings, namesServer) {
-			return server
+			return server, true
 		} else if first.Kind == "" {
 			first = server
 		}
 	}
-	return first
+	return first, false
 }
 
 func (r *reader) findDatabaseServers() {
@@ -55,6 +62,9 @@ func (r *reader) findDatabaseServers() {
 		server := DatabaseServer{
 			Kind: kind, Name: s.Name, Source: r.source(s.file, s.Name+":", "image:"), Version: r.seriesOf(s, kind),
 			Settings: map[string]string{}, WhyLeftOut: map[string]string{},
+		}
+		if !s.IsBuilt {
+			server.Image = s.wholeImage
 		}
 		if kind == databases.Postgres {
 			r.readPostgresImage(s, &server)

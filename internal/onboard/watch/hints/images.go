@@ -42,15 +42,20 @@ func (r *reader) isOwn(s service) bool { return fs.ValidPath(r.buildOf(s).Contex
 
 func (r *reader) useRuntime(runtime Runtime) {
 	services := r.deployedServices()
-	r.findServerImages()
 	if r.Runtime, r.HasOwnImages = runtime, slices.ContainsFunc(services, r.isOwn); runtime == FromImages {
 		r.proposeImages(services)
 	}
+	r.findServerImages()
 }
 
-// findServerImages also looks at a compose file that has only the servers.
+// findServerImages prefers the database that the likeliest app names. It also looks at a compose file that has only the servers.
 func (r *reader) findServerImages() {
 	r.ServerImageByKind = map[string]string{}
+	if len(r.Starts) > 0 {
+		if server, isNamed := r.databaseServerNamedBy(r.Dialect, r.Starts[0].Settings); isNamed && server.Image != "" {
+			r.ServerImageByKind[string(server.Kind)] = server.Image
+		}
+	}
 	for _, s := range slices.Concat(r.deployedServices(), r.services) {
 		broker, _ := brokers.Find(func(d brokers.Descriptor) bool { return d.CanBeUnpacked && slices.Contains(d.Compose.Images, s.Image) })
 		kind := cmp.Or(string(compose.DatabaseOfImage(s.Image)), string(broker.Kind))
@@ -72,7 +77,7 @@ func (r *reader) proposeImages(services []service) {
 	}
 	for _, s := range services {
 		if migrationByName[s.Name] == nil && r.isOwn(s) {
-			r.proposeFromImage(s, migrationByName)
+			r.proposeFromImage(s, migrationByName, r.usesBroker(s, services))
 		}
 	}
 	r.rankStarts()
@@ -110,13 +115,21 @@ func (r *reader) isMigration(s service) bool {
 	return migrates && (s.Deployment.MustComplete || l.steps[len(l.steps)-1].isMigration)
 }
 
-func (r *reader) proposeFromImage(s service, migrationByName map[string]*Schema) {
+// usesBroker also counts depends_on, because a program may have the address in its code.
+func (r *reader) usesBroker(s service, all []service) bool {
+	return slices.ContainsFunc(all, func(server service) bool {
+		_, isNamed := r.portUsedBy(s, server)
+		return isBrokerImage(server.Image) && (isNamed || slices.Contains(s.Deployment.DependsOn, server.Name))
+	})
+}
+
+func (r *reader) proposeFromImage(s service, migrationByName map[string]*Schema, usesBroker bool) {
 	l := r.launchService(s)
 	written := slices.Concat(l.image.entrypoint, l.image.command)
 	p := Proposal{
 		Text: strings.Join(s.run().Words(), " "), Source: l.source, Command: s.run().Words(), Settings: r.completedSettingsOf(s), Origins: l.origins,
 		InactiveProfiles: s.InactiveProfiles, IsDeployed: true, name: s.Name, home: r.homeOf(s), written: written,
-		InImage: &manifest.Command{Dir: l.image.workDir}, Image: r.imageOf(s),
+		InImage: &manifest.Command{Dir: l.image.workDir}, Image: r.imageOf(s), UsesBroker: usesBroker,
 	}
 	for _, word := range written {
 		p.InImage.Run = append(p.InImage.Run, manifest.Escape(word))

@@ -35,6 +35,8 @@ type Proposal struct {
 	InImage *manifest.Command
 	// Image is the same for two processes that run from one image. It is empty without InImage.
 	Image string
+	// UsesBroker means that the compose file leads a process from an image to a broker.
+	UsesBroker bool
 
 	name, home string
 	written    []string // the command as its file has it

@@ -26,8 +26,12 @@ type SideService struct {
 
 // isReplacedServer reports whether the harness has a server of its own for an image.
 func isReplacedServer(image string) bool {
+	return isBrokerImage(image) || compose.DatabaseOfImage(image) != ""
+}
+
+func isBrokerImage(image string) bool {
 	_, isBroker := brokers.Find(func(d brokers.Descriptor) bool { return slices.Contains(d.Compose.Images, image) })
-	return isBroker || compose.DatabaseOfImage(image) != ""
+	return isBroker
 }
 
 func (r *reader) findCaches(services []service) {

@@ -1,0 +1,1 @@
+CREATE TABLE points (event text PRIMARY KEY);
