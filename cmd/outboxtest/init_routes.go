@@ -113,6 +113,9 @@ func (c *initCommand) printRoutes(found sweep.Routes) {
 		if len(entry.Once) > 0 {
 			c.linePrinter.printLabeledLine("route", "%s may do only once: %s; %s", r.Name, strings.Join(entry.Once, ", "), r.Resend.Key)
 		}
+		for _, part := range r.LeftOut {
+			c.linePrinter.printLabeledLine("not judged", "of %s: %s", r.Name, part)
+		}
 	}
 	for _, u := range found.Unjudged {
 		c.linePrinter.printLabeledLine("not judged", "%s: %s", u.Name, u.Why)

@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -118,8 +119,50 @@ func (o *Observed) ReadRows(ctx context.Context, rows []route.OldRow) []route.Re
 	return read
 }
 
-// AwaitRest returns when the service has done nothing for the rest time, on its own clock. One that never rests gets ten such times.
+// AwaitRest returns when the service has done nothing for the rest time, on its own clock, and no redelivery is due.
 func (o *Observed) AwaitRest(ctx context.Context, b route.Background) error {
+	if err := o.awaitSilence(ctx, b); err != nil {
+		return err
+	}
+	isRedelivered, err := o.awaitRedelivery(ctx)
+	if isRedelivered {
+		err = o.awaitSilence(ctx, b)
+	}
+	if err != nil {
+		return err
+	}
+	return o.DB.FlushCommits(ctx)
+}
+
+// awaitRedelivery reports whether the broker has repeated a message that nobody had acknowledged. Its timer does not skip, and a
+// step of the clock may have ended a consumer's read just as the message came.
+func (o *Observed) awaitRedelivery(ctx context.Context) (bool, error) {
+	const longestAckWait, moment = time.Minute, 50 * time.Millisecond
+	deliveryCount := func() int {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		return len(o.delivered)
+	}
+	if len(manifest.ConsumersOf(o.trial.launcher.Target.Manifest)) == 0 {
+		return false, nil
+	}
+	for begin, before := time.Now(), deliveryCount(); deliveryCount() == before; {
+		consumers, err := o.trial.ledgers.Stream.Consumers(ctx)
+		mayRedeliver := func(c broker.Consumer) bool {
+			return c.AckPending > 0 && c.AckWait <= longestAckWait && time.Since(begin) < 2*c.AckWait
+		}
+		if err != nil || !slices.ContainsFunc(consumers, mayRedeliver) {
+			return err == nil && deliveryCount() > before, err
+		}
+		if err := cmp.Or(wait.Sleep(ctx, moment), o.Err()); err != nil {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// awaitSilence gives a service that never rests ten rest times.
+func (o *Observed) awaitSilence(ctx context.Context, b route.Background) error {
 	const steps, longestStep, maxRounds = 6, 5 * time.Second, 10
 	begin := o.Elapsed()
 	idleTime := func() time.Duration { // a worker that is slow to start, or that a busy machine holds up, is not at rest
@@ -144,5 +187,5 @@ func (o *Observed) AwaitRest(ctx context.Context, b route.Background) error {
 			work, changedAt = count, idleTime()
 		}
 	}
-	return o.DB.FlushCommits(ctx)
+	return nil
 }

@@ -160,7 +160,7 @@ var segmentPattern = lazyregexp.New(`[^./:\\]+`)
 
 func withoutIDs(text string) string {
 	return segmentPattern.ReplaceAllStringFunc(text, func(segment string) string {
-		if looksLikeID(segment) {
+		if looksLikeID(segment) || strings.HasPrefix(segment, brokers.GeneratedPrefix) {
 			return "*"
 		}
 		return segment
