@@ -133,7 +133,7 @@ func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t tri
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonDifferentRecovery)
 		return nil
 	case !failed && !t.AllFaultsFired():
-		dependsOnTiming := c.MayNotRecur || plan.OtherReplicaHadExchange(t.History, c.Fault) || plan.NeededFewerReads(t.History, c.Fault)
+		dependsOnTiming := c.MayNotRecur || plan.OtherReplicaHadExchange(t.History, c.Fault) || s.moveToLastRead(c, t)
 		if !dependsOnTiming {
 			if dependsOnTiming, err = r.Recorder.CellDependsOnTiming(ctx, w, c); err != nil {
 				return err
@@ -167,6 +167,19 @@ func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t tri
 	}
 	s.queueSecondFaultsAfter(c, t)
 	return r.errIfStopped()
+}
+
+// moveToLastRead reports whether the cell's read has come less often than planned. The last such read then gets the fault.
+func (s *scheduler) moveToLastRead(c plan.Cell, t triage.Trial) bool {
+	f, cameLessOften := plan.LastReadInstead(t.History, c.Fault)
+	if other, ok := c.WithFault(f); cameLessOften && ok {
+		s.withLock(func() {
+			if planned := s.run.coverage.cellByName[other.String()]; planned == nil {
+				s.queueSecondFaults(0, []plan.Cell{other})
+			}
+		})
+	}
+	return cameLessOften
 }
 
 // whyFaultWasAnother returns a reason if the cell's fault, which has this index, has fired and was not the planned one.

@@ -57,6 +57,17 @@ func (c Cell) RecordedRun() string {
 	return name
 }
 
+// WithFault returns a cell of its own trial with another last fault. It has no result for a fault that stands in a segment.
+func (c Cell) WithFault(f faults.Fault) (_ Cell, ok bool) {
+	count := len(c.Scenario.Faults)
+	if count == 0 || c.Operation != "" {
+		return Cell{}, false
+	}
+	c.Fault, c.Segment, c.MayLeadChain = f, nil, false
+	c.Scenario.Faults = append(slices.Clone(c.Scenario.Faults[:count-1]), f)
+	return c, true
+}
+
 // WithoutChains returns copies of the cells that each get a trial of their own.
 func WithoutChains(cells ...Cell) []Cell {
 	cells = slices.Clone(cells)

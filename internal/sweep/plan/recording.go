@@ -61,14 +61,19 @@ func OtherReplicaHadExchange(h []history.Event, f faults.Fault) bool {
 	})
 }
 
-// NeededFewerReads reports whether a trial has made the read that the fault was waiting for, only less often. Timing decides whether
-// one poll finds two rows, or two polls one each.
-func NeededFewerReads(h []history.Event, f faults.Fault) bool {
+// LastReadInstead returns the same fault at the last such read, if a trial has made the read that the fault was waiting for, only less
+// often. Timing decides whether one poll finds two rows, or two polls one each.
+func LastReadInstead(h []history.Event, f faults.Fault) (_ faults.Fault, cameLessOften bool) {
 	if f.At == nil || label.KindOf(f.At.Label) != label.KindSelect {
-		return false
+		return f, false
 	}
 	reads := lists.Keep(history.ReadTraffic(h).Completed, func(e *history.Exchange) bool { return e.IsCountedBy(*f.At) })
-	return len(reads) > 0 && len(reads) < f.At.N && !slices.ContainsFunc(reads, (*history.Exchange).Writes)
+	if len(reads) == 0 || len(reads) >= f.At.N || slices.ContainsFunc(reads, (*history.Exchange).Writes) {
+		return f, false
+	}
+	f.At = new(*f.At)
+	f.At.N = len(reads)
+	return f, true
 }
 
 // cellWithFaults returns a cell that injects exactly the given faults into the run. The cell is named after the
