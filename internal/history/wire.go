@@ -47,6 +47,8 @@ type Wire struct {
 	// Client is the name of the client's library, such as libpq or Boto3. It is set on the exchange that showed the
 	// name. The last name on a connection counts. No verdict depends on this field.
 	Client string `json:"client,omitempty"`
+	// TransactionTimeout is set on a request that asks the database to end the session's idle transactions after this real time.
+	TransactionTimeout time.Duration `json:"transaction_timeout_ns,omitempty"`
 	// Notice is set on the end of a connection on which the client got the server's notice of an orderly shutdown.
 	Notice string `json:"notice,omitempty"`
 	// The next four fields are set on a reply, whether it was delivered or withheld.

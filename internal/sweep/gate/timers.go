@@ -103,22 +103,28 @@ func timersDuringSkips(h []history.Event, publisher faults.Role) (timers []Timer
 }
 
 // idleTransactions returns a timer for each role that has left a transaction open from before a step of the clock until the trial's end.
-func idleTransactions(h []history.Event, timeout time.Duration) (timers []Timer) {
-	if timeout == 0 {
-		return nil
-	}
-	lastStepSeq, closedSeqByConn := 0, map[int]int{}
+// A session's own timeout replaces that of the server.
+func idleTransactions(h []history.Event, timeoutOfServer time.Duration) (timers []Timer) {
+	lastStepSeq, closedSeqByConn, timeoutByConn := 0, map[int]int{}, map[int]time.Duration{}
 	for _, e := range h {
-		if e.Clock != nil {
+		switch {
+		case e.Clock != nil:
 			lastStepSeq = e.Seq
-		} else if e.Wire != nil && e.Wire.What == history.WireClose {
+		case e.Wire == nil:
+		case e.Wire.What == history.WireClose:
 			closedSeqByConn[e.Wire.Conn] = cmp.Or(closedSeqByConn[e.Wire.Conn], e.Seq)
+		case e.Wire.TransactionTimeout > 0:
+			timeoutByConn[e.Wire.Conn] = e.Wire.TransactionTimeout
 		}
+	}
+	if lastStepSeq == 0 || timeoutOfServer == 0 && len(timeoutByConn) == 0 {
+		return nil
 	}
 	for _, x := range history.NewView(h).Exchanges() {
 		isLeftOpen := x.Server() == faults.Postgres && x.RunsInTx() && x.EndOfTransaction() == nil
 		closedSeq, isClosed := closedSeqByConn[x.Conn]
-		if spansStep := x.First.Seq < lastStepSeq && (!isClosed || closedSeq > lastStepSeq); isLeftOpen && spansStep {
+		spansStep := x.First.Seq < lastStepSeq && (!isClosed || closedSeq > lastStepSeq)
+		if timeout := cmp.Or(timeoutByConn[x.Conn], timeoutOfServer); isLeftOpen && spansStep && timeout > 0 {
 			timers = lists.AppendNew(timers, Timer{Kind: IdleTransaction, Role: x.Role(), Length: timeout})
 		}
 	}

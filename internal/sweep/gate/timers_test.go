@@ -25,15 +25,22 @@ func TestOnlyATransactionThatStaysOpenWaitsForTheDatabasesTimeout(t *testing.T) 
 	wire := func(what string, exchange uint64, label, ended string) history.Event {
 		return history.Event{Kind: history.KindWire, Wire: &history.Wire{Link: "relay.0/postgres", Conn: 1, What: what, Exchange: exchange, Label: label, N: 1, Ended: ended}}
 	}
+	setsTimeout := func(conn int) []history.Event {
+		e := wire(history.WireRequest, 3, "set", "")
+		e.Wire.Conn, e.Wire.TransactionTimeout = conn, time.Minute
+		return []history.Event{e}
+	}
 	for name, c := range map[string]struct {
 		timeout time.Duration
 		end     []history.Event
 		want    int
 	}{
-		"left open":  {time.Minute, nil, 1},
-		"no timeout": {0, nil, 0},
-		"closed":     {time.Minute, []history.Event{wire(history.WireClose, 0, "", "")}, 0},
-		"committed":  {time.Minute, []history.Event{wire(history.WireRequest, 3, "commit", ""), wire(history.WireReply, 3, "commit", history.EndedCommit)}, 0},
+		"left open":         {time.Minute, nil, 1},
+		"no timeout":        {0, nil, 0},
+		"the session's own": {0, setsTimeout(1), 1},
+		"another session's": {0, setsTimeout(2), 0},
+		"closed":            {time.Minute, []history.Event{wire(history.WireClose, 0, "", "")}, 0},
+		"committed":         {time.Minute, []history.Event{wire(history.WireRequest, 3, "commit", ""), wire(history.WireReply, 3, "commit", history.EndedCommit)}, 0},
 	} {
 		h := slices.Concat([]history.Event{
 			{Kind: history.KindTrial, Trial: &history.Trial{TransactionTimeout: c.timeout}},

@@ -266,7 +266,7 @@ func (r *Recorder) toWireEvent(o wire.Observation) (w *properties.Wire, eventTyp
 		Ended: o.Event.TransactionOutcome, Write: o.Event.ChangedRows, Error: o.Event.Error, Transaction: o.Event.BrokerTransactionID, Stored: o.Event.StoredMessageID,
 		SQL: o.Event.Fingerprint, Rows: max(o.Event.Rows, 0), Batch: (*properties.Batch)(o.Event.Batch), Client: o.Event.Client,
 		RefusedWith: o.Event.RefusedWith, Answers: o.Event.Answers, ImplicitTx: o.Event.IsTransactionImplicit, Locks: o.Event.LocksRows,
-		Accesses: o.Transaction,
+		Accesses: o.Transaction, TransactionTimeout: o.Event.TransactionTimeout,
 	}
 	w.Guest = r.Guests.OwnerOf(w.Link, label.Of(o.Label))
 	if o.Kind == wire.Close {

@@ -166,6 +166,8 @@ type Event struct {
 	// Client is the name of the client's library. It is set on one event of a connection, as soon as the codec knows
 	// the name, and again if better evidence changes the name.
 	Client string
+	// TransactionTimeout is set on a request that asks the server to end the session's idle transactions after this time.
+	TransactionTimeout time.Duration
 	// ShutdownNotice is set on the first event of the frame with which the server announces that it shuts down.
 	ShutdownNotice string
 	// IsCancelRequest is true if the connection carries a CancelRequest, which is not traffic of the target.

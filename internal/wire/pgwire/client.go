@@ -41,6 +41,7 @@ func (c *Conversation) readStartup(f []byte) ([]frame.Event, error) {
 	case code>>16 == 3:
 		c.sawStartupMessage = true
 		c.library.readStartup(f[8:])
+		c.newTransactionTimeout = LongestTransactionTimeout(f[8:])
 		return c.beginRequest(startupRequest, nil, 0, "connect"), nil
 	default:
 		return nil, fmt.Errorf("postgres: protocol %d.%d is not known", code>>16, code&0xffff)
@@ -51,6 +52,9 @@ func (c *Conversation) readStartup(f []byte) ([]frame.Event, error) {
 func (c *Conversation) readClientMessage(tag byte, body []byte) []frame.Event {
 	c.sawStartupMessage = true
 	c.library.readMessage(tag, body)
+	if tag == 'P' || tag == 'Q' {
+		c.newTransactionTimeout = max(c.newTransactionTimeout, LongestTransactionTimeout(body))
+	}
 	switch tag {
 	case 'P':
 		name, rest := cutCString(body)
@@ -152,6 +156,7 @@ func (c *Conversation) beginRequest(k requestKind, s *sqlwire.Statement, request
 	}
 	c.lastExchangeID++
 	event := frame.Event{Kind: frame.Request, Exchange: c.lastExchangeID, Label: label, Client: c.library.takeNewName()}
+	event.TransactionTimeout, c.newTransactionTimeout = c.newTransactionTimeout, 0
 	if s != nil {
 		event.Accesses = s.Accesses
 		if s.EndsTransaction {

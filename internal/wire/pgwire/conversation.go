@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/internal/wire/sqlwire"
@@ -62,6 +63,8 @@ type Conversation struct {
 	idleReads sqlwire.IdleReadDetector
 	library   libraryDetector
 	refusals  refusals
+	// newTransactionTimeout waits for the next request, whose event reports it.
+	newTransactionTimeout time.Duration
 	// isMessageTruncated is true when the current message is too long for the codec to see all of it.
 	isMessageTruncated bool
 
