@@ -63,8 +63,7 @@ func newInitCommand(a *cliApp) *cobra.Command {
 from the files there, and takes its requests from OpenAPI or an .http file.
 With --record, it takes the requests that you or your tests send instead. It starts
 the service against its own database and broker. Each kind of request that leads to
-an event, a call or a mail becomes a route, and is tested as it was sent. See
-docs/guides/recording.md.
+an event, a call or a mail becomes a route, and is tested as it was sent.
 
 With --request, it repeats the first request as an order, and watches: which row
 holds an order, which message names it, and which value stays the same in a
@@ -77,9 +76,9 @@ so it keeps its usual addresses and can reach no other host.
 
 On a terminal, init asks for what it lacks. The other flags replace what it would
 see. docs/guides/init.md has the details.`,
-		Example: `  outboxtest init
+		Example: `  outboxtest init --record -- npm run e2e
   outboxtest init --record
-  outboxtest init --record -- npm run e2e
+  outboxtest init
   outboxtest init --start ./service --request "curl localhost:8080/orders -d '{\"sku\":\"a\"}'"
   outboxtest init --start ./service --request 'curl localhost:8080/orders -d sku=a' \
     --request 'curl -X DELETE localhost:8080/orders/$ID'

@@ -79,6 +79,9 @@ func newMarket(t *testing.T) *project {
 // newShop returns the tutorial's shop, which also runs on this machine.
 func newShop(t testing.TB) *project {
 	p := newProject(t, map[string]string{".": shopExample})
+	if err := os.Remove(filepath.Join(p.dir, "Procfile")); err != nil {
+		t.Fatal(err)
+	}
 	p.write(".dockerignore", ".outboxtest\noutbox*\n")
 	p.write("Dockerfile", "FROM "+pythonImage()+"\nWORKDIR /app\nCOPY . .\nRUN python3 -m compileall -q .\nCMD [\"python3\", \"service.py\"]\n")
 	p.write("compose.yaml", `services:

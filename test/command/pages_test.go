@@ -30,7 +30,7 @@ func TestTheCommandsOfThePagesParse(t *testing.T) {
 
 // TestTheTutorial executes the tutorial's init, and so also covers the README's command for the shop.
 func TestTheREADMEHasTheInitOfTheTutorial(t *testing.T) {
-	line := regexp.MustCompile(`outboxtest init --start .*\n`).FindString(textOf(t, "../../README.md"))
+	line := regexp.MustCompile(`outboxtest init --yes --record .*\n`).FindString(textOf(t, "../../README.md"))
 	if line == "" || !strings.Contains(textOf(t, tutorial), "$ "+line) {
 		t.Errorf("the tutorial lacks the README's command %q", line)
 	}

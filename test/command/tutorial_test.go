@@ -1,6 +1,7 @@
 package command
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
@@ -29,6 +31,15 @@ func TestTheTutorial(t *testing.T) {
 	if err := os.CopyFS(filepath.Join(reader.dir, "docs/examples/shop"), os.DirFS(exampleShop)); err != nil {
 		t.Fatal(err)
 	}
+	// The shop's usual port may be taken on this machine.
+	ports, err := proc.FreePorts(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	port, script := strconv.Itoa(ports[0]), filepath.Join(reader.dir, "docs/examples/shop/smoke.py")
+	if err := os.WriteFile(script, []byte(strings.ReplaceAll(textOf(t, script), "8080", port)), 0o644); err != nil {
+		t.Fatal(err)
+	}
 	typed := 0
 	for _, block := range tutorialBlock.FindAllStringSubmatch(textOf(t, tutorial), -1) {
 		if block[1] == "diff" {
@@ -37,7 +48,7 @@ func TestTheTutorial(t *testing.T) {
 		}
 		for _, step := range strings.Split("\n"+block[2], "\n$ ")[1:] {
 			line, shown, _ := strings.Cut(step, "\n")
-			wantShownLines(t, line, reader.run(t, line), shown)
+			wantShownLines(t, line, reader.run(t, strings.Replace(line, " --record ", " --record --record-port "+port+" ", 1)), shown)
 			typed++
 		}
 	}
@@ -116,11 +127,12 @@ func applyDiff(t *testing.T, dir, diff string) {
 	}
 }
 
-// shop returns a new folder with a correct service: the tutorial's shop, with the tutorial's fix.
+// shop returns a new folder with a correct service: the tutorial's shop, with the tutorial's fix. It has no Procfile, because
+// each test says in its own way how the service starts.
 func shop(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS(exampleShop)); err != nil {
+	if err := errors.Join(os.CopyFS(dir, os.DirFS(exampleShop)), os.Remove(filepath.Join(dir, "Procfile"))); err != nil {
 		t.Fatal(err)
 	}
 	for _, block := range tutorialBlock.FindAllStringSubmatch(textOf(t, tutorial), -1) {

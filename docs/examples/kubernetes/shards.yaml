@@ -1,4 +1,6 @@
-# This job runs a sweep on four pods. docs/guides/ci.md describes the required image and volume claim.
+# This job runs a sweep on four pods. join.yaml then gives the verdict.
+# Both need an image with outboxtest, your service and outbox.yaml in /outbox, and an empty ReadWriteMany volume claim named outboxtest-results.
+# Our tests run their scripts, but not on a real cluster.
 apiVersion: batch/v1
 kind: Job
 metadata: {name: outboxtest-shards}

@@ -33,7 +33,7 @@ const (
 // IsIdempotent reports whether a repeat leaves the same rows.
 func (v Verb) IsIdempotent() bool { return v != Insert && v != Adjust }
 
-// Effect is one line of a footprint, such as "adjust stock.quantity". See docs/guides/footprints.md.
+// Effect is one line of a footprint, such as "adjust stock.quantity". See docs/guides/consumers.md.
 type Effect struct {
 	Verb Verb
 	// Table is the name of the destination for [CallOut].

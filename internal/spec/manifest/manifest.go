@@ -235,7 +235,7 @@ type Consumer struct {
 	// In is "app" or "relay" if the consumer runs in that role's process, and has none of its own.
 	In string `yaml:"in,omitempty"`
 	// Effects lists what the consumer commits for each event, such as "insert invoices". It takes the place of Names, Applied
-	// and Events. See docs/guides/footprints.md.
+	// and Events. See docs/guides/consumers.md.
 	Effects []string `yaml:"effects,omitempty"`
 	// EffectsByType is like Effects, but is a map from the type of an event.
 	EffectsByType map[string][]string `yaml:"effects,omitempty" hint:"write what each event causes: [insert invoices]; or what each type does: {OrderPaid: [insert invoices]}"`

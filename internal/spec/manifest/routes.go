@@ -13,7 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
-// Requests says where the owner's requests come from. Exactly one of Run, File and Send is set. See docs/guides/recording.md.
+// Requests says where the owner's requests come from. Exactly one of Run, File and Send is set. See docs/guides/init.md.
 type Requests struct {
 	// Run is a command that sends them to localhost at Port, such as the end-to-end tests. Dir is its working directory.
 	Run  []string `yaml:"run,omitempty"`

@@ -14,7 +14,7 @@ import (
 )
 
 // Settings names one of the user's files from which a process gets variables. Loading a manifest adds them to the process's Env, and
-// removes the Settings. See docs/guides/settings.md.
+// removes the Settings. See docs/guides/init.md.
 type Settings struct {
 	// File is a file of variables, or the compose file that has Service.
 	File    string `yaml:"file"`

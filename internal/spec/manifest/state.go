@@ -7,7 +7,7 @@ import (
 )
 
 // State holds two queries that must return the same rows once every event has been handled. They judge a consumer that
-// keeps state, such as a projection, and that leaves no row for each event. See docs/guides/state.md.
+// keeps state, such as a projection, and that leaves no row for each event. See docs/guides/consumers.md.
 type State struct {
 	// Expected is a query that derives what the state should be from the app's own tables.
 	Expected string `yaml:"expected"`

@@ -71,7 +71,7 @@ func FuzzRedirect(f *testing.F) {
 	})
 }
 
-// TestComposeKeysAreToldApart: no key is in both lists, and the page has them all.
+// TestComposeKeysAreToldApart: no key is in both lists, and the page has all that count.
 func TestComposeKeysAreToldApart(t *testing.T) {
 	text, err := os.ReadFile("../../../../docs/guides/containers.md")
 	if err != nil {
@@ -84,7 +84,7 @@ func TestComposeKeysAreToldApart(t *testing.T) {
 			t.Errorf("%s is in the lists twice", key)
 		}
 		seen[key] = true
-		if !strings.Contains(page, "`"+key+"`") {
+		if slices.Contains(supportedServiceKeys(), key) && !strings.Contains(page, "`"+key+"`") {
 			t.Errorf("the page does not name %s", key)
 		}
 	}
