@@ -121,12 +121,12 @@ func (o *Observed) ReadRows(ctx context.Context, rows []route.OldRow) []route.Re
 
 // AwaitRest returns when the service has done nothing for the rest time, on its own clock, and no redelivery is due.
 func (o *Observed) AwaitRest(ctx context.Context, b route.Background) error {
-	if err := o.awaitSilence(ctx, b); err != nil {
-		return err
-	}
-	isRedelivered, err := o.awaitRedelivery(ctx)
-	if isRedelivered {
-		err = o.awaitSilence(ctx, b)
+	const maxRedeliveries = 3 // a consumer may never acknowledge
+	err := o.awaitSilence(ctx, b)
+	for n, isRedelivered := 0, true; n < maxRedeliveries && isRedelivered && err == nil; n++ {
+		if isRedelivered, err = o.awaitRedelivery(ctx); isRedelivered {
+			err = o.awaitSilence(ctx, b)
+		}
 	}
 	if err != nil {
 		return err
