@@ -39,10 +39,12 @@ func (in *Init) applyEnv() {
 	m.App.Settings, m.App.Env = in.keysFor(manifest.RoleApp, manifest.RoleApp, in.envOf(manifest.RoleApp), m.App.Start)
 	m.Relay.Settings, m.Relay.Env = in.keysFor(manifest.RoleRelay, manifest.RoleRelay, in.envOf(manifest.RoleRelay), m.Relay.Start)
 	m.Schema.Settings, m.Schema.Env = in.keysFor(string(Schema), string(Schema), forMigration(in.envOf(string(Schema))), m.Schema.Run)
+	m.Schema.Settings = append(in.Folder.SettingsOfScripts(m.Schema.Files), m.Schema.Settings...)
 	manifest.ChangeConsumers(m, func(key string, c *manifest.Consumer) {
 		if c.Settings, c.Env = in.keysFor(key, key, in.envOf(key), c.Start); c.Database != nil {
 			schema := &c.Database.Schema
 			schema.Settings, schema.Env = in.keysFor(manifest.ConsumerProgram{Key: key}.SchemaKey(), key, forMigration(in.envOf(key)), schema.Run)
+			schema.Settings = append(in.Folder.SettingsOfScripts(schema.Files), schema.Settings...)
 		}
 	})
 	in.applySweepers()

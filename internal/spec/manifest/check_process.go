@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
+	"github.com/outboxtest/outboxtest/internal/spec/startscript"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -217,16 +218,21 @@ func checkSchemaFilesAndCommand(t Target, at string, s Schema, f *problemList) {
 		checkEnv(at, s.Env, &known, f)
 		return
 	}
-	if (s.Dir != "" || len(s.Env) > 0) && !f.hasProblem(at) {
+	if s.hasKeysOfCommand() && !f.hasProblem(at) {
 		f.add(at, "dir and env belong to run, which is missing; write the migration command, or leave them out")
 	}
+}
+
+// hasKeysOfCommand does not count the variables beside a start script, which reads them too.
+func (s Schema) hasKeysOfCommand() bool {
+	return s.Dir != "" || len(s.Env) > 0 && !slices.ContainsFunc(s.Files, startscript.Is)
 }
 
 // checkAppCanCreateSchema checks "schema: by app". The harness must be able to start the app, and to see when the app is
 // ready.
 func checkAppCanCreateSchema(t Target, f *problemList) {
 	a := t.App
-	if HasMigration(t.Schema) || t.Schema.Dir != "" || len(t.Schema.Env) > 0 {
+	if HasMigration(t.Schema) || t.Schema.hasKeysOfCommand() {
 		f.add("schema", "the app creates the schema, but a migration command is set too; keep one of them")
 	}
 	switch {

@@ -111,7 +111,7 @@ func readConsumerSchemaFiles(t Target, dir fs.FS, f *problemList) (textsByKey ma
 		if textsByKey == nil {
 			textsByKey = map[string][]string{}
 		}
-		textsByKey[c.Key] = readSchemaFiles(c.SchemaKey(), c.Database.Schema.Files, dir, f)
+		textsByKey[c.Key] = readSchemaFiles(c.SchemaKey(), c.Database.Schema, dir, f)
 		if len(t.Build) == 0 { // a build may create the folder
 			requireFolder(c.SchemaKey()+".dir", c.Database.Schema.Dir, dir, f)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/connector"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
+	"github.com/outboxtest/outboxtest/internal/spec/startscript"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -72,7 +73,7 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 		resolveSecrets(&t, dir, f)
 		resolveSettings(&t.Manifest, dir, f)
 		checkTarget(t, f)
-		t.SchemaSQL = readSchemaFiles("schema", t.Schema.Files, dir, f)
+		t.SchemaSQL = readSchemaFiles("schema", t.Schema, dir, f)
 		t.ConsumerSchemaSQL = readConsumerSchemaFiles(t, dir, f)
 		t.ConnectorJSON = readConnectorFile(t.Manifest, dir, f)
 		checkFoldersExist(t, dir, f)
@@ -87,9 +88,9 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 	return t.WithDefaults(), nil
 }
 
-func readSchemaFiles(at string, names []string, dir fs.FS, f *problemList) []string {
+func readSchemaFiles(at string, s Schema, dir fs.FS, f *problemList) []string {
 	var texts []string
-	for i, name := range names {
+	for i, name := range s.Files {
 		key := f.keyOfListElementInStruct(at, "files", i)
 		if f.hasProblem(key) {
 			continue
@@ -100,6 +101,11 @@ func readSchemaFiles(at string, names []string, dir fs.FS, f *problemList) []str
 			f.add(key, "there is no file %s; paths start at the manifest's folder", name)
 		case err != nil:
 			f.add(key, "the file cannot be read: %v", err)
+		case startscript.Is(name):
+			if text, err = startscript.SQL(text, s.Env); err != nil {
+				f.add(key, "%s does more than give SQL to psql (%v); put its SQL into a file, or run it with schema.run", name, err)
+			}
+			texts = append(texts, text)
 		default:
 			texts = append(texts, text)
 		}

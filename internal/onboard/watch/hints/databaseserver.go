@@ -72,6 +72,7 @@ func (r *reader) findDatabaseServers() {
 		settings := r.configuredSettings(s, &server)
 		maps.Copy(settings, r.commandSettings(s, &server))
 		r.sortSettings(settings, &server)
+		r.noteUnusableScripts(&server)
 		r.databaseServers = append(r.databaseServers, server)
 	}
 }

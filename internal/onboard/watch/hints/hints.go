@@ -55,6 +55,7 @@ type Folder struct {
 	ServerImageByKind map[string]string
 
 	databaseServers    []DatabaseServer
+	startScriptByFile  map[string]startScript
 	goMainByImportPath map[string][]goMain
 }
 

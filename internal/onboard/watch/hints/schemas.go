@@ -19,6 +19,7 @@ import (
 // findServerFiles reads the SQL files that the database's container runs at its first start.
 func (r *reader) findServerFiles() {
 	images := map[databases.Dialect]string{databases.PostgresDialect: `postg|timescale|pgvector`, databases.MySQLDialect: `mysql|maria|percona`}[r.Dialect]
+	r.startScriptByFile = map[string]startScript{}
 	for _, s := range r.services {
 		var files []string
 		targets := map[string]string{} // the server runs the files in the order of their names in the container
@@ -30,20 +31,22 @@ func (r *reader) findServerFiles() {
 			}
 		}
 		slices.SortFunc(files, func(a, b string) int { return r.compareNaturally(targets[a], targets[b]) })
-		r.addMigrations(r.separateMigrations(files), r.source(s.file, s.Name+":", "/docker-entrypoint-initdb.d"))
+		m := r.separateStartFiles(s, files)
+		r.addMigrations(Migrations{slices.Clone(m.Files), m.LeftOut}, r.source(s.file, s.Name+":", "/docker-entrypoint-initdb.d"))
 		if len(r.serverFiles) == 0 && !slices.ContainsFunc(files, r.createsTable) {
-			r.serverFiles = slices.DeleteFunc(files, func(file string) bool { return !r.preparesMigrations(file) })
+			r.serverFiles = slices.DeleteFunc(m.Files, func(file string) bool { return !r.preparesMigrations(file) })
 		}
 	}
 }
 
 // preparesMigrations reports whether a file creates what migrations take for granted, such as the role that they give rights to.
 func (r *reader) preparesMigrations(file string) bool {
-	if r.Dialect != databases.PostgresDialect || !r.matches(sqlFile, file) {
+	if r.Dialect != databases.PostgresDialect {
 		return false
 	}
-	_, problem := sqlfile.Read(r.text(file), sqlfile.Server{IsManaged: true})
-	return problem == nil && r.matches(`(?i)create\s+(role|user|schema)\b`, r.text(file))
+	sql := cmp.Or(r.startScriptByFile[file].sql, r.text(file))
+	_, problem := sqlfile.Read(sql, sqlfile.Server{IsManaged: true})
+	return problem == nil && r.matches(`(?i)create\s+(role|user|schema)\b`, sql)
 }
 
 func (r *reader) findSchemaFiles() {
