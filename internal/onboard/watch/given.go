@@ -62,6 +62,9 @@ func (in *Init) Set(part Part, text string) error {
 	if c, rest, ok := in.cutConsumer(text); ok && part == Schema {
 		return in.setConsumerSchema(c, rest)
 	}
+	if name, rest, ok := in.cutProcess(text); ok && part == Schema {
+		return in.keepSchemaFor(name, rest)
+	}
 	if err := in.parse(part, text); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -79,6 +80,23 @@ func (in *Init) setConsumerSchema(c manifest.ConsumerProgram, text string) (err 
 	in.changeConsumer(c.Key, func(c *manifest.Consumer) { c.Database = database })
 	in.isGiven[databaseKey(c.Key)] = true
 	in.Draft.Note(databaseKey(c.Key), "You gave this.")
+	return err
+}
+
+// cutProcess splits NAME:TEXT, if NAME is that of a process in the folder, or the word consumer.
+func (in *Init) cutProcess(text string) (name, rest string, ok bool) {
+	name, rest, ok = strings.Cut(text, ":")
+	isKnown := name == manifest.RoleConsumer || slices.ContainsFunc(in.Folder.Deployed, func(d hints.Deployed) bool { return d.Name == name })
+	return name, strings.TrimSpace(rest), ok && isKnown
+}
+
+// keepSchemaFor checks the text of --schema for a process that is no consumer yet, and keeps it until then.
+func (in *Init) keepSchemaFor(name, text string) error {
+	if name == manifest.RoleConsumer {
+		return errors.New("no --consumer is given: write the name that the compose file or the Procfile has for the consumer before the colon")
+	}
+	in.givenSchemasByProcess[name] = append(in.givenSchemasByProcess[name], text)
+	_, err := addToSchema(&manifest.Schema{}, manifest.Folder(in.dir), text)
 	return err
 }
 

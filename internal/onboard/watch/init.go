@@ -45,6 +45,8 @@ type Init struct {
 	// givenEnvByKey holds the variables of --env by the key of their program. Those for all programs have the empty key.
 	givenEnvByKey  map[string]map[string]variable
 	dotenvUseByKey map[string]dotenvUse
+	// givenSchemasByProcess holds the texts of --schema for the processes that may become consumers.
+	givenSchemasByProcess map[string][]string
 	// givenSettings are those of --env-file.
 	givenSettings []hints.Setting
 	// appAddressEnv holds the variables that lead the consumers to the app, if there is no isolation.
@@ -122,6 +124,7 @@ func NewInit(ctx context.Context, dir, name string) (*Init, error) {
 		isGiven: map[draft.Key]bool{}, foundEnv: map[string]variable{}, ownEnvByRole: map[string]map[string]string{},
 		givenEnvByKey: map[string]map[string]variable{}, appAddressEnv: map[string]variable{}, untriedSchemasByConsumer: map[string][]hints.Schema{},
 		proposedConsumers: map[string]hints.Proposal{}, whyLeftOutByName: map[string]string{}, dotenvUseByKey: map[string]dotenvUse{},
+		givenSchemasByProcess: map[string][]string{},
 	}, err
 }
 

@@ -95,6 +95,9 @@ func (w *watcher) noteMissingOwnTables(ctx context.Context) {
 			found.MissingTableError = unlessCreated(w.traffic.missingTableErrorByOwner[db.Owner()], tables)
 		})
 		found.LacksTables = found.MissingTableError != "" || len(tables) == 0
+		if found.MissingTableError != "" { // such a consumer misses events because it is stuck at its first one
+			w.found.sharesSubscription = false
+		}
 	}
 }
 

@@ -189,6 +189,10 @@ func (in *Init) addNamedConsumer(name string, c manifest.Consumer) {
 func (in *Init) useAsConsumer(d hints.Deployed) {
 	in.addNamedConsumer(d.Name, manifest.Consumer{Process: manifest.Process{Start: slices.Clone(d.Command), Dir: d.Dir}})
 	in.proposedConsumers[in.triedConsumer] = d.Proposal
+	for _, text := range in.givenSchemasByProcess[d.Name] {
+		c, _, _ := in.cutConsumer(d.Name + ":")
+		_ = in.setConsumerSchema(c, text) // keepSchemaFor has checked it
+	}
 	in.Draft.Note(draft.Key(in.triedConsumer), "This process of %s subscribed to the events.", d.Source)
 }
 
