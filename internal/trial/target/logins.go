@@ -108,7 +108,7 @@ func (l *Launcher) noteLoginsWithoutIsolation() {
 	}
 	user, _ := l.Stack.Database.Credentials()
 	for _, role := range l.TestedRoles() {
-		if !l.Target.Isolate || l.Target.Process(role).InContainer() {
+		if !l.Target.Isolate || manifest.RunsInEngine(l.Target.Manifest, l.Target.Process(role)) {
 			db.AdmitsOwnRole(database.Login{Program: role, User: user, Obstacle: "it is not isolated"})
 		}
 	}
