@@ -8,7 +8,9 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"os/signal"
+	"slices"
 	"sync"
 	"syscall"
 
@@ -98,7 +100,8 @@ func startInner(c command, socket string, files []*os.File) (*os.Process, error)
 	if err != nil {
 		return nil, err
 	}
-	attributes := &os.ProcAttr{Dir: c.Dir, Env: mergeEnv(os.Environ(), c.Env, []string{roleEnvVar + "=", socketEnvVar + "=" + socket}), Files: files}
+	withoutRepeats := exec.Cmd{Env: slices.Concat(os.Environ(), c.Env, []string{roleEnvVar + "=", socketEnvVar + "=" + socket})}
+	attributes := &os.ProcAttr{Dir: c.Dir, Env: withoutRepeats.Environ(), Files: files}
 	if c.User != nil {
 		attributes.Sys = &syscall.SysProcAttr{Credential: c.User, AmbientCaps: []uintptr{unix.CAP_SYS_ADMIN}}
 	}

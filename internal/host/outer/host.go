@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 
@@ -108,15 +107,4 @@ func runOver(ctx context.Context, conn io.ReadWriteCloser, c command, o Options,
 	}
 	copying.Wait()
 	return r.Status, err
-}
-
-// mergeEnv lets later entries replace earlier ones.
-func mergeEnv(lists ...[]string) (merged []string) {
-	isSet := map[string]bool{}
-	for _, entry := range slices.Backward(slices.Concat(lists...)) {
-		if name, _, _ := strings.Cut(entry, "="); !isSet[name] {
-			merged, isSet[name] = append(merged, entry), true
-		}
-	}
-	return merged
 }
