@@ -62,3 +62,23 @@ func TestEveryCellIsVisitedOnceOnSeveralJobs(t *testing.T) {
 	wantEqual(t, "faults", slices.Sorted(strings.FieldsSeq(strings.Join(job.executed(), " "))), labels...)
 	wantEqual(t, "progress", slices.Compact(done), 0, 1, 2, 3, 4, 5, 6, 7)
 }
+
+func TestTheLastReadGetsTheFaultOfOneThatNeverCame(t *testing.T) {
+	r, job := newFakeRun(t, func(c call) answer {
+		if c.scenario.Faults[0].At.N == 1 {
+			return loss("o1")
+		}
+		a := notFired()
+		a.events = []history.Event{{Seq: 1, Kind: history.KindTrial, Trial: &history.Trial{Roles: []string{"relay"}}}}
+		for i, what := range []string{history.WireRequest, history.WireReply} {
+			a.events = append(a.events, history.Event{Seq: i + 2, Kind: history.KindWire, Wire: &history.Wire{Link: "relay.0/postgres", Conn: 1, What: what, Exchange: 1, Label: "select outbox", N: 1, Rows: 2}})
+		}
+		return a
+	})
+	cells := plan.WithoutChains(killCells(t, "select outbox")...)
+	cells[0].Fault.At.N = 2
+	wantEqual(t, "statuses", visit(t, r, cells), report.NotApplicable)
+	if violations, _ := r.Findings.Counts(); violations != 1 {
+		t.Errorf("%d violations after %q", violations, job.executed())
+	}
+}
