@@ -103,6 +103,8 @@ type LoginKeeper interface {
 	ReadLoginSettings(ctx context.Context, database string) (func(user, database string, isOwnRole bool) []string, error)
 	// NoteSchemaLogin says that a program creates the schema with this login. It does so as the harness's user, and so owns nothing.
 	NoteSchemaLogin(user string)
+	// KeepPasswords says whether the roles of the next templates keep their own passwords. A program without isolation needs that.
+	KeepPasswords(keeps bool)
 	// AdmitsOwnRole reports whether a login keeps its user, with the harness's password. Any other becomes the harness's user.
 	AdmitsOwnRole(Login) bool
 }

@@ -85,6 +85,9 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 	if err := l.openVolumes(ctx); err != nil {
 		return err
 	}
+	if db, keepsLogins := l.Stack.Database.(database.LoginKeeper); keepsLogins {
+		db.KeepPasswords(!l.Target.Isolate)
+	}
 	if err := l.keepDataOf(func() error { return l.createTemplates(ctx) }); err != nil {
 		return fmt.Errorf("prepare the template database: %w", err)
 	}

@@ -50,6 +50,7 @@ type Server struct {
 	facts        sharedFacts
 	// limitedStandIns has the names of the roles that [Server.limitDumpRoles] has changed for any template.
 	limitedStandIns sync.Map
+	keepsPasswords  atomic.Bool
 	clock           *clock.Clock // nil unless the server is on it
 	usesSCRAM       atomic.Bool  // see [Server.RequireSCRAM]
 

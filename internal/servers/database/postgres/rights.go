@@ -138,6 +138,9 @@ func (p *Server) limitDumpRoles(ctx context.Context, conn *pgx.Conn) (guessByRol
 
 // openLogins gives the limited roles the harness's password. It follows each template, because a schema may set a password.
 func (p *Server) openLogins(ctx context.Context) error {
+	if p.keepsPasswords.Load() {
+		return nil
+	}
 	main := p.template.Load()
 	var statements []string
 	for _, t := range append(slices.Collect(maps.Values(main.ownedByOwner)), main) {
@@ -179,6 +182,9 @@ func retireStandIns(ctx context.Context, conn *pgx.Conn, names []string) error {
 	}
 	return execAll(ctx, conn, statements)
 }
+
+// KeepPasswords implements [database.LoginKeeper].
+func (p *Server) KeepPasswords(keeps bool) { p.keepsPasswords.Store(keeps) }
 
 // NoteSchemaLogin implements [database.LoginKeeper].
 func (p *Server) NoteSchemaLogin(user string) {

@@ -53,6 +53,7 @@ func TestTheOwnersDatabase(t *testing.T) {
 	p := startServer(t, serverOptions(t))
 	t.Run("rights", func(t *testing.T) { testRights(t, p) })
 	t.Run("all rights", func(t *testing.T) { testAllRights(t, p) })
+	t.Run("passwords", func(t *testing.T) { testPasswords(t, p) })
 	t.Run("rights of a migration", func(t *testing.T) { testRightsOfMigration(t, p) })
 	t.Run("settings", func(t *testing.T) { testDatabaseSettings(t, p) })
 	t.Run("archives", func(t *testing.T) { testArchives(t, p) })
@@ -96,6 +97,23 @@ func testRights(t *testing.T, p *Server) {
 		}
 		if named := strings.Join(p.Differences(), "|"); !strings.Contains(named, c.difference) || (named == "") != (c.difference == "") {
 			t.Errorf("%s: the differences are %q", c.user, named)
+		}
+	}
+}
+
+func testPasswords(t *testing.T, p *Server) {
+	defer p.KeepPasswords(false)
+	for user, keeps := range map[string]bool{"not_isolated": true, "isolated": false} {
+		p.KeepPasswords(keeps)
+		db := copyOf(t, p, files(hiddenRow+"CREATE USER "+user+" PASSWORD 'own'; GRANT SELECT ON notes TO "+user))
+		config := p.config.Copy()
+		config.Database, config.User, config.Password = db.name, user, "own"
+		conn, err := connect(t.Context(), config)
+		if err == nil {
+			closeConn(conn)
+		}
+		if (err == nil) != keeps {
+			t.Errorf("the login of %s with its own password: %v", user, err)
 		}
 	}
 }
