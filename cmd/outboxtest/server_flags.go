@@ -51,7 +51,7 @@ func (f *serverFlags) addToCommand(cmd *cobra.Command) {
 	set.StringVar(&o.PostgresImage, "postgres-image", "", "run PostgreSQL in a container from `IMAGE`, such as postgres:17 (default with --postgres container: postgres:16)")
 	set.StringVar(&o.BrokerImage, "broker-image", "", "run the broker in a container from `IMAGE`, such as rabbitmq:4 (default with --broker container: the official image)")
 	set.StringVar(&o.Registry, "registry", "", "pull from `HOST/PATH` every image whose name has no registry")
-	set.StringVar(&o.Pull, "pull", "missing", "`WHEN` to pull images: missing, always or never")
+	set.StringVar(&o.Pull, "pull", pullMissing, "`WHEN` to pull images: missing, always or never")
 	set.String(outerFlag, cmp.Or(os.Getenv(outerEnvVar), string(outerAuto)), "`WHEN` outboxtest runs itself in one container: auto (for unpacked images, "+
 		"where this machine cannot isolate), never, or the name of an image in which it always does; "+outerEnvVar+" sets the default")
 	set.StringVar(&f.clock, "clock", string(manifest.ClockAuto), "the `KIND` of clock: auto skips the time in which the target only waits, wherever that works; real never does")
