@@ -27,6 +27,8 @@ type Record struct {
 	MachineNames MachineNames
 	// TablesAboutEvents have rows with values of their events, although these may lack the event's id and its order's name.
 	TablesAboutEvents []string
+	// TablesKeyedByEvents have such a value under a unique index, as an inbox has. No duplicate can add a second row there.
+	TablesKeyedByEvents []string
 }
 
 // Span is the time from the start of a fault or a request to its end.

@@ -217,7 +217,7 @@ func isImplied(e manifest.Effect, all []manifest.Effect) bool {
 // duplicate. Beside an effect that could be repeated and stays single, a log is a row that is repeated, or that names nothing.
 // Where the record shows neither, the row's values and the table's name decide.
 func IgnoreLogs(f manifest.Footprint, r Record) manifest.Footprint {
-	isLog := newTally(r, f).findLogs(r.TablesAboutEvents)
+	isLog := newTally(r, f).findLogs(r)
 	rest := keepEffects(withoutNamedLogs(f), func(_ string, e manifest.Effect) bool { return !isLog[e] })
 	if len(rest) == 0 {
 		return f
@@ -232,16 +232,17 @@ func IgnoreLogs(f manifest.Footprint, r Record) manifest.Footprint {
 	return rest
 }
 
-func (t *tally) findLogs(tablesAboutEvents []string) (isLog map[manifest.Effect]bool) {
+func (t *tally) findLogs(r Record) (isLog map[manifest.Effect]bool) {
 	isLog = map[manifest.Effect]bool{}
 	for _, e := range t.events {
 		effects, repeated := t.footprint.Of(e.Type), t.outcomeOf(e).Repeated
 		mayBeLog := func(effect manifest.Effect) bool {
-			isNamed := t.accounts[uncounted(effect)].hasNamedRow || slices.Contains(tablesAboutEvents, effect.Table)
+			isNamed := t.accounts[uncounted(effect)].hasNamedRow || slices.Contains(r.TablesAboutEvents, effect.Table)
 			return effect.Verb == manifest.Insert && (slices.Contains(repeated, effect) || !isNamed)
 		}
 		hasSingle := slices.ContainsFunc(effects, func(effect manifest.Effect) bool {
-			return !effect.Verb.IsIdempotent() && !mayBeLog(effect) && !slices.Contains(repeated, effect)
+			canRepeat := !effect.Verb.IsIdempotent() && !slices.Contains(r.TablesKeyedByEvents, effect.Table)
+			return canRepeat && !mayBeLog(effect) && !slices.Contains(repeated, effect)
 		})
 		for _, effect := range effects {
 			isImpliedLog := hasSingle && mayBeLog(effect)

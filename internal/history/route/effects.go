@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
 // learnEffects finds what each consumer commits and calls for the outputs.
@@ -28,7 +30,7 @@ func (r *Route) learnEffects(l Lesson) {
 			continue
 		}
 		record := footprint.Record{Deliveries: deliveries[program], Commits: l.commitsFor(program), Calls: l.CallsByProgram[program], MachineNames: l.Background.MachineNames}
-		record.TablesAboutEvents = l.tablesAboutEventsOf(program)
+		record.TablesAboutEvents, record.TablesKeyedByEvents = l.tablesOf(program, event.isInRow), l.tablesOf(program, event.isKeyOfRow)
 		if learned := footprint.IgnoreLogs(footprint.Learn(record), record); len(learned) > 0 {
 			r.Effects[program] = learned
 			r.noteLogs(program, learned)
@@ -46,12 +48,26 @@ func (r *Route) noteLogs(program faults.Role, learned manifest.Footprint) {
 	}
 }
 
-// tablesAboutEventsOf returns the tables to which the program has added a row with a value of a message that it had got.
-func (l Lesson) tablesAboutEventsOf(program faults.Role) (tables []string) {
+// isInRow takes a short value only in a column that is named after its field, such as order_ref for ref.
+func (e event) isInRow(row outboxrow.Change) bool {
+	hasColumn := func(f fieldrule.Field) bool {
+		return slices.ContainsFunc(row.Row, func(c outboxrow.Column) bool {
+			return c.Value == f.Value && !isKeyColumn(row, c) && strings.HasSuffix("_"+c.Name, "_"+f.Name)
+		})
+	}
+	return slices.ContainsFunc(valuesOf(row), e.has) || slices.ContainsFunc(e.fields, hasColumn)
+}
+
+func (e event) isKeyOfRow(row outboxrow.Change) bool {
+	return slices.ContainsFunc(lists.Keep(keysOf(row), hasGeneratedPart), e.has)
+}
+
+// tablesOf returns the tables to which the program has added a row that fits a message that it had got.
+func (l Lesson) tablesOf(program faults.Role, fits func(event, outboxrow.Change) bool) (tables []string) {
 	got := lists.Keep(eventsIn(l.Delivered...), func(e event) bool { return e.Program == program })
 	for _, c := range lists.Keep(l.Commits, func(c Commit) bool { return c.Program == program }) {
 		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return row.Adds() && !auditNamePattern.MatchName(row.Table) }) {
-			if slices.ContainsFunc(got, func(e event) bool { return slices.ContainsFunc(valuesOf(row), e.has) }) {
+			if slices.ContainsFunc(got, func(e event) bool { return fits(e, row) }) {
 				tables = lists.AppendNew(tables, row.Table)
 			}
 		}

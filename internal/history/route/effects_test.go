@@ -78,13 +78,15 @@ func TestTheOnlyDeletionDecidesForAMessageWithoutAKey(t *testing.T) {
 }
 
 func TestARowWithAValueOfItsEventIsNoLog(t *testing.T) {
-	for order, want := range map[string]bool{"1001": true, "none": false} {
+	for order, want := range map[string]bool{"order_id 1001": true, "order_id none": false, "order_ref r1": true, "shelf r1": false} {
 		l := shopLesson(1)
+		l.Sent[0].Body = []byte(`{"type":"order.placed","order":"1001","ref":"r1"}`)
+		l.Delivered[0].Body = l.Sent[0].Body
 		stock := func(count string) outboxrow.Change {
 			return outboxrow.NewChange(outboxrow.Update, "stock", "stock", "id[integer]:1 count[integer]:"+count).In(&outboxrow.Table{Name: "stock", BareName: "stock", Key: []string{"id"}})
 		}
 		l.EarlierRows = []outboxrow.Change{stock("9")}
-		l.Commits[1].Changes = []outboxrow.Change{rowOf(outboxrow.Insert, "invoices", "3001", "order_id", order), stock("8")}
+		l.Commits[1].Changes = []outboxrow.Change{rowOf(outboxrow.Insert, "invoices", "3001", strings.Fields(order)...), stock("8")}
 		r := mustLearn(t, l)
 		wantEqual(t, order, slices.Contains(r.Entry().Owes, placed+" -> consumer insert invoices"), want)
 		wantEqual(t, order+" is named as left out", len(r.LeftOut) > 0, !want)
@@ -114,5 +116,27 @@ func TestARouteKeepsTheLastVersionOfARowThatItUpdates(t *testing.T) {
 	l.EarlierRows, l.Commits[1].Changes = []outboxrow.Change{seat("7", "new"), seat("7", "free"), seat("8", "free")}, []outboxrow.Change{seat("7", "taken")}
 	if got := mustLearn(t, l).OldRows; len(got) != 1 || got[0].Text != seat("7", "free").Text {
 		t.Errorf("got %v", got)
+	}
+}
+
+func TestAnInboxMakesNoLogOfTheEffect(t *testing.T) {
+	const id = "5f0c7e52-93b4-4d6a-8c7e-77d3a4b5c6d1"
+	for name, c := range map[string]struct {
+		outboxColumn, table string
+		want                string
+	}{
+		"a stored id":                 {"event_id", "invoices", "insert invoices"},
+		"an id that no row has":       {"", "invoices", "insert inbox, insert invoices"},
+		"a log that is known by name": {"event_id", "delivery_attempts", "set inbox"},
+	} {
+		l := shopLesson(1)
+		l.Sent[0].Body = []byte(`{"type":"order.placed","order":"1001","event_id":"` + id + `"}`)
+		l.Delivered[0].Body = l.Sent[0].Body
+		if c.outboxColumn != "" {
+			l.Commits[0].Changes[1] = rowOf(outboxrow.Insert, "outbox", "2001", "payload", `{"order":"1001"}`, c.outboxColumn, id)
+		}
+		l.Commits[1].Changes = []outboxrow.Change{rowOf(outboxrow.Insert, "inbox", id), rowOf(outboxrow.Insert, c.table, "3", "cents", "500")}
+		owes := strings.Join(mustLearn(t, l).Entry().Owes[1:], ", ")
+		wantEqual(t, name, strings.ReplaceAll(owes, placed+" -> consumer ", ""), c.want)
 	}
 }

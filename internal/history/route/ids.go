@@ -36,11 +36,17 @@ func (e event) ruleWithOwnKeyOf(row outboxrow.Change, all []event) string {
 	for _, f := range e.fields {
 		hasSame := func(other event) bool { return other.valueAt(f.Rule) == f.Value }
 		isKey := slices.Contains(keysOf(row), f.Value) && len(f.Value) >= minNameLength && looksLikeID(f.Value)
-		if isKey && len(lists.Keep(all, hasSame)) == 1 {
+		if (isKey || storesEventID(row, f)) && len(lists.Keep(all, hasSame)) == 1 {
 			return f.Rule
 		}
 	}
 	return ""
+}
+
+// storesEventID reports whether the field is named as an event's id, and has a column of its own. Many outboxes give that no unique index.
+func storesEventID(row outboxrow.Change, f fieldrule.Field) bool {
+	hasColumn := slices.ContainsFunc(row.Row, func(c outboxrow.Column) bool { return c.Value == f.Value && eventIDPattern.MatchName(c.Name) })
+	return hasColumn && eventIDPattern.MatchName(f.Name) && hasGeneratedPart(f.Value)
 }
 
 // eventIDPattern matches the names of an event's own id. It leaves out those of a delivery, and the message-id that clients add.
