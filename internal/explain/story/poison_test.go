@@ -30,6 +30,9 @@ func TestTheRelaysStatementsExplainTwoOwners(t *testing.T) {
 	tell := func(statement string, write bool) *Story {
 		s := newScript().place("o1")
 		for _, relay := range []string{"relay.0", "relay.1"} {
+			if start := (history.Wire{Label: "create table outbox", Write: true}); statement == "select outbox" {
+				s.send(relay+"/postgres", history.WireRequest, start).then(history.WireReply, start)
+			}
 			s.send(relay+"/postgres", history.WireRequest, history.Wire{Label: statement}).then(history.WireReply, history.Wire{Label: statement, Rows: 1, Write: write})
 			s.send(relay+"/broker", history.WireRequest, history.Wire{Label: "publish", Order: "o1"}).then(history.WireReply, history.Wire{Label: "publish"})
 		}

@@ -102,9 +102,12 @@ func (c rowChecks) haveRivalsClaimed(want bool) bool {
 			return true
 		}
 		hasRead := t.exchanges.Any(func(x *history.Exchange) bool { return takesRowsBefore(x, rival) && x.SentAt() >= t.orderRequestedAt })
-		return !hasRead || want != t.exchanges.Any(func(x *history.Exchange) bool { return takesRowsBefore(x, first) && x.Writes() })
+		return !hasRead || want != t.exchanges.Any(func(x *history.Exchange) bool { return takesRowsBefore(x, first) && changesRows(x) })
 	})
 }
+
+// changesRows is false for the CREATE TABLE with which each instance may start.
+func changesRows(x *history.Exchange) bool { return x.Writes() && len(x.Label.WritingStatements()) > 0 }
 
 // sentence gives the two values of a mismatch. It returns "" for a violation of another property.
 func (c rowChecks) sentence() string {
