@@ -260,6 +260,7 @@ func BenchmarkContainerImagesAgainstHost(b *testing.B) {
 	p := newShop(b)
 	const commit = "    db.run(\"COMMIT\")\n" // the tutorial's fix, because the proof of a bug mostly waits
 	p.write("relay.py", strings.NewReplacer(commit, "", "    return len(rows)", commit+"    return len(rows)").Replace(textOf(b, shopExample+"/relay.py")))
+	p.write("compose.yaml", textOf(b, filepath.Join(p.dir, "compose.yaml"))+"\n  db: {image: '"+pgvectorImage()+"'}")
 	p.env = append(p.env, "PATH=/usr/bin:"+os.Getenv("PATH")) // a version manager's wrapper would slow down each start on the host
 	for _, way := range []string{"true", "false"} {
 		p.expect(statusPass, []string{"init", "--yes", "--no-quick", "--images=" + way, "--file", "outbox-" + way + ".yaml", "--request", shopRequest})
