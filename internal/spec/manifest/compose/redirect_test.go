@@ -71,9 +71,9 @@ func FuzzRedirect(f *testing.F) {
 	})
 }
 
-// TestComposeKeysAreToldApart: no key is in both lists, and the page has all that count.
+// TestComposeKeysAreToldApart: no key is in both lists, and the page has them all.
 func TestComposeKeysAreToldApart(t *testing.T) {
-	text, err := os.ReadFile("../../../../docs/guides/containers.md")
+	text, err := os.ReadFile("../../../../docs/reference/files.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func TestComposeKeysAreToldApart(t *testing.T) {
 			t.Errorf("%s is in the lists twice", key)
 		}
 		seen[key] = true
-		if slices.Contains(supportedServiceKeys(), key) && !strings.Contains(page, "`"+key+"`") {
+		if !strings.Contains(page, "`"+key+"`") {
 			t.Errorf("the page does not name %s", key)
 		}
 	}
