@@ -52,6 +52,23 @@ func TestMarkdownLinksResolve(t *testing.T) {
 	}
 }
 
+func TestTheIndexHasEveryPage(t *testing.T) {
+	dependOnAllFolders(t)
+	index, err := os.ReadFile("docs/README.md")
+	pages, _ := filepath.Glob("docs/*/*.md") // the pattern is valid
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("there are %d pages: %v", len(pages), err)
+	}
+	for _, page := range pages {
+		if !strings.Contains(string(index), "("+strings.TrimPrefix(page, "docs/")+")") {
+			t.Errorf("docs/README.md does not link to %s", page)
+		}
+		if len(anchors(t, page)) == 0 {
+			t.Errorf("%s has no heading", page)
+		}
+	}
+}
+
 // anchors returns the anchors that GitHub generates for a page's headings.
 func anchors(t *testing.T, path string) map[string]bool {
 	t.Helper()

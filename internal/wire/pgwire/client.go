@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/sqltext"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/internal/wire/sqlwire"
@@ -41,7 +42,7 @@ func (c *Conversation) readStartup(f []byte) ([]frame.Event, error) {
 	case code>>16 == 3:
 		c.sawStartupMessage = true
 		c.library.readStartup(f[8:])
-		c.newTransactionTimeout = LongestTransactionTimeout(f[8:])
+		c.newTransactionTimeout = databases.LongestTransactionTimeout(f[8:])
 		return c.beginRequest(startupRequest, nil, 0, "connect"), nil
 	default:
 		return nil, fmt.Errorf("postgres: protocol %d.%d is not known", code>>16, code&0xffff)
@@ -53,7 +54,7 @@ func (c *Conversation) readClientMessage(tag byte, body []byte) []frame.Event {
 	c.sawStartupMessage = true
 	c.library.readMessage(tag, body)
 	if tag == 'P' || tag == 'Q' {
-		c.newTransactionTimeout = max(c.newTransactionTimeout, LongestTransactionTimeout(body))
+		c.newTransactionTimeout = max(c.newTransactionTimeout, databases.LongestTransactionTimeout(body))
 	}
 	switch tag {
 	case 'P':

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/wire/pgwire"
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
 
 // TransactionTimeout implements [database.TransactionEnder].
@@ -18,5 +18,5 @@ func (p *Server) TransactionTimeout(ctx context.Context) (time.Duration, error) 
 	if c, isLocal := p.Managed.(*cluster); isLocal { // the harness's own session has other values
 		assignments = append(assignments, settingFlags(map[string]string{}, c.Settings)...)
 	}
-	return pgwire.LongestTransactionTimeout([]byte(strings.Join(assignments, "\n"))), nil
+	return databases.LongestTransactionTimeout([]byte(strings.Join(assignments, "\n"))), nil
 }

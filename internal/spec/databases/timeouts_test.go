@@ -1,4 +1,4 @@
-package pgwire
+package databases
 
 import (
 	"testing"

@@ -1,4 +1,4 @@
-package pgwire
+package databases
 
 import (
 	"bytes"
@@ -14,7 +14,7 @@ const unseenTransactionTimeout = 5 * time.Minute
 
 var transactionTimeoutPattern = lazyregexp.New(`(?i)(?:idle_in_transaction_session|transaction)_timeout[\x00\s=,'"]+(?:to\s+'?)?(\$?[\d.]+) *(us|ms|s|min|h|d)?`)
 
-// LongestTransactionTimeout returns the longest time after which the settings in a text let the server end an idle transaction, or 0.
+// LongestTransactionTimeout returns the longest time after which the settings in a text let PostgreSQL end an idle transaction, or 0.
 // The text is a startup message, SQL, or a list of NAME=value.
 func LongestTransactionTimeout(text []byte) (longest time.Duration) {
 	if !bytes.Contains(text, []byte("_timeout")) && !bytes.Contains(text, []byte("_TIMEOUT")) {
