@@ -44,10 +44,6 @@ func runIncidentCases(t *testing.T, cases []incidentCase) {
 					c.violated = properties.NoStall
 				}
 			}
-			// A relay that never comes to rest also gets this warning, if its first duplicate is quick.
-			if c.violated == properties.ComesToRest && slices.Contains(triage.ViolatedProperties(v.Judgement), properties.OneOwner) {
-				c.violated += " " + properties.OneOwner
-			}
 			if wantViolated(t, v, err, strings.Fields(c.violated)...); t.Failed() {
 				return
 			}

@@ -47,6 +47,9 @@ func judgeOwners(f *facts.Facts) (r Finding) {
 	if hasSecondCopy := f.Whole.Resent() != nil; hasSecondCopy || !f.Trial.Contest && !isUndisturbed(f) { // each copy may send its own
 		return Finding{NotApplicable: true}
 	}
+	if isRestless(f) {
+		return Finding{NotApplicable: true}
+	}
 	if f.Trial.Contest || f.Trial.Slow {
 		r.addUnknownReason(cmp.Or(f.Traffic.WhyUnreadable(f.Trial.Publisher(), ""), f.Traffic.WhyBypassed()))
 	}
@@ -57,7 +60,7 @@ func judgeOwners(f *facts.Facts) (r Finding) {
 		if first != nil && first.Role() == faults.App { // what looks like its prompt mark may record a failure of its own
 			circumstance = "in a trial without faults"
 		}
-		if first == nil && f.Log.CountEventIDs(order) < len(f.Log.EntriesByOrder[order]) && !isRestless(f) {
+		if first == nil && f.Log.CountEventIDs(order) < len(f.Log.EntriesByOrder[order]) {
 			first, second, eventID = j.findCopies(order, j.isUnprovokedCopy)
 			circumstance = "although no fault was injected"
 		}
