@@ -127,10 +127,16 @@ func (d draw) runCells(ctx context.Context, run *sweep.Run) (verdict, error) {
 	v := verdictOf(run)
 	for _, c := range cells {
 		t, err := run.Worker(0).ExecuteCell(ctx, c)
-		if err != nil || t.Judgement.Verdict == properties.Fail {
-			return failureOf(t), err
+		if err != nil {
+			return v, err
 		}
-		if t.AllFaultsFired() && t.Judgement.Verdict == properties.UnknownResult {
+		if t.Judgement.Verdict == properties.Fail {
+			// If the copies begin just as a trial ends, it shows their effects. Another must then show that they never end.
+			if v = failureOf(t); d.Bug != ResendsWithNewIDs || slices.Contains(v.Violated, properties.ComesToRest) {
+				return v, nil
+			}
+		}
+		if t.AllFaultsFired() && t.Judgement.Verdict == properties.UnknownResult && v.Verdict != properties.Fail {
 			v.Verdict, v.Evidence = properties.UnknownResult, append(v.Evidence, c.String(), t.WhyUnknown())
 		}
 	}

@@ -20,11 +20,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial"
-	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-var historiesDir = flag.String("histories", "", "a folder for the last probed history of each real program, as in properties/testdata/rules1")
+var historiesDir = flag.String("histories", "", "a folder for the last probed history of each real program, as in properties/testdata/rules2")
 
 type recordingJob struct {
 	sweep.Job
@@ -43,6 +42,7 @@ func (j recordingJob) Execute(ctx context.Context, s scenario.Scenario, b *histo
 // compareWithRealProgram gives a draw to the simulator and to testdata/outbox.py. The real machine has its own speed.
 func compareWithRealProgram(t *testing.T, d draw) {
 	t.Helper()
+	d.UsesScheduler = d.UsesScheduler && d.Bug != ResendsWithNewIDs // it would stop at the first copies
 	t.Logf("%+v", d)
 	simulated, err := d.simulate(t.Context(), t.TempDir(), nil)
 	if err != nil {
@@ -71,10 +71,7 @@ func compareWithRealProgram(t *testing.T, d draw) {
 	if why := run.Servers.Clock.WhyReal(); why != "" && !d.Machine.HasRealClock {
 		t.Errorf("the clock was real: %s", why)
 	}
-	// The run stops at its first violation. If the copies begin just as a trial ends, it shows their effects, but not that they never end.
-	sawOnlyFirstCopies := d.Bug == ResendsWithNewIDs && slices.Equal(actual.Violated, []string{properties.AppliedOnce})
-	violatesSame := sawOnlyFirstCopies || slices.Equal(actual.Violated, simulated.Violated)
-	if actual.Verdict != simulated.Verdict || !violatesSame || d.whyWrong(actual) != "" {
+	if actual.Verdict != simulated.Verdict || !slices.Equal(actual.Violated, simulated.Violated) || d.whyWrong(actual) != "" {
 		t.Errorf("the real program gets %+v\nthe simulator gets %+v", actual, simulated)
 	}
 }

@@ -54,3 +54,27 @@ func TestARealProgramIsNotFreedFromALeaseThatItRenews(t *testing.T) {
 		}
 	}
 }
+
+// With -histories, this test writes the histories that package properties stores.
+func TestEachOutcomeOfTheRealProgram(t *testing.T) {
+	withLease := func(d *draw) { d.Lease, d.LeaseTime = LeaseInRow, 10*time.Minute }
+	for name, change := range map[string]func(*draw){
+		"late-on-the-clock-that-skips": withLease,
+		"late-on-the-real-clock":       func(d *draw) { withLease(d); d.Machine.HasRealClock = true },
+		"lease-never-ends":             func(d *draw) { withLease(d); d.Bug = LeaseNeverEnds },
+		"outbox-row-apart":             func(d *draw) { d.Bug = OutboxRowApart },
+		"job-after-commit":             func(d *draw) { d.Bug, d.HasOneOrder = JobAfterCommit, true },
+		"gives-up":                     func(d *draw) { d.Bug, d.Attempts = GivesUp, 3 },
+		"loop-ends-on-error":           func(d *draw) { d.Bug = LoopEndsOnError },
+		"acks-before-effect":           func(d *draw) { d.Bug = AcksBeforeEffect },
+		"resends-with-new-ids":         func(d *draw) { d.Bug = ResendsWithNewIDs },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := ordinaryDraw()
+			d.CellSeed = 1
+			change(&d)
+			compareWithRealProgram(t, d)
+		})
+	}
+}
