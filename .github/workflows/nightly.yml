@@ -25,6 +25,17 @@ jobs:
           path: .outboxtest/failures
           include-hidden-files: true
 
+  simulate:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5.0.0
+      - uses: actions/setup-go@v6.0.0
+        with:
+          go-version-file: go.mod
+      # The tests always draw from the seed 1. The log shows this one.
+      - run: make simulate OUTBOXES=20000 SEED=${{ github.run_number }}
+
   flat:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
