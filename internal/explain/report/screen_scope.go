@@ -53,6 +53,13 @@ func (r Result) incidentStatusLines() (lines []string) {
 	return lines
 }
 
+func (r Result) whyNoConsumerIsJudged() string {
+	if !r.BuiltinConsumer && slices.ContainsFunc(r.Hops, func(h Hop) bool { return h.Process.Base() == faults.Consumer }) {
+		return "because no route owes an effect of theirs"
+	}
+	return "which init --consumer COMMAND adds"
+}
+
 // untestedLines says what the run has left out. A pass lists it, because there it is all that the user has to weigh.
 func (r Result) untestedLines() []string {
 	parts := slices.Concat(r.untestedParts(), r.untestedFaults(), r.untestedIncidents())
@@ -64,7 +71,7 @@ func (r Result) untestedLines() []string {
 	}
 	sendsNothing := len(r.Routes) > 0 && len(r.Operations) == 0 && !slices.ContainsFunc(r.Routes, func(x Route) bool { return len(x.Owes) > 0 })
 	if r.lacksOwnConsumer() && !sendsNothing {
-		parts = slices.Insert(parts, 0, "applied-once in your consumers, which init --consumer COMMAND adds")
+		parts = slices.Insert(parts, 0, "applied-once in your consumers, "+r.whyNoConsumerIsJudged())
 	}
 	if len(r.SilentRoutes) > 0 || slices.ContainsFunc(r.Routes, func(x Route) bool { return !x.Key.IsSent() }) {
 		parts = append(parts, "the retry of a request without a key, which may create a second order")
