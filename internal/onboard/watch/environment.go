@@ -144,11 +144,24 @@ func (in *Init) addVariable(name string, v variable) bool {
 // addAddressVariables leads the addresses in the folder's settings to the trial's servers. It returns the new names.
 func (in *Init) addAddressVariables() (names []string) {
 	for _, s := range slices.Concat(in.Folder.PortVariables(in.appPort()), in.Folder.Settings, in.Folder.SettingsFor(in.certainKind())) {
-		if s.Template != "" && in.addVariable(s.Name, fromFile(s, in.addressOf(s))) {
+		if s.Template != "" && !in.isEmptyByChoice(s) && in.addVariable(s.Name, fromFile(s, in.addressOf(s))) {
 			names = append(names, s.Name)
 		}
 	}
 	return names
+}
+
+// isEmptyByChoice reports whether the owner has left an address empty, and gives that server's in another variable. The empty one may
+// choose another server, as CELERY_BROKER_URL does, and filling it would test a service that the owner does not run.
+func (in *Init) isEmptyByChoice(s hints.Setting) bool {
+	isForSameServer := func(other hints.Setting) bool {
+		isAddress := other.Template != "" && !strings.Contains(other.Template, "{{.Port}}")
+		return isAddress && brokerPattern.MatchString(other.Template) == brokerPattern.MatchString(s.Template)
+	}
+	isEmpty := in.Draft.Manifest.Isolate && s.Origin.IsOwn() && s.Value == ""
+	return isEmpty && slices.ContainsFunc(in.Folder.Settings, func(other hints.Setting) bool {
+		return other.Origin.IsOwn() && other.Value != "" && isForSameServer(other)
+	})
 }
 
 // addressOf returns the value for a setting that has a template. In a network of its own, the address in the file leads to

@@ -176,6 +176,9 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *Findings,
 	}
 	found.Operations.LeftOut = slices.Concat(found.sent.leftOut, in.Plan.LeftOut)
 	in.noteLeftOut(requestsKey, found.Operations.LeftOut)
+	for _, name := range found.servicesWithQueues {
+		in.Tell(labelLeftOut, "The side service "+name+" may hold a job queue. Its jobs are not judged, because the consumers are tested on one broker.")
+	}
 	in.takeConsumers(found)
 	in.dropUndialedReceivers(found.Attempts)
 	in.assignRoles(r.last.seen)
