@@ -48,8 +48,10 @@ func TestOnlyAReadThatCameLessOftenDependsOnTiming(t *testing.T) {
 		`"select outbox" #2`: true, `"select outbox" #1`: false, `"select orders" #1`: false, `"update outbox" #2`: false,
 	} {
 		f, err := faults.ParseFault("cut at relay.0/postgres " + point + " unanswered")
-		if other, got := LastReadInstead(h, f); got != want || other.At.N != 1 && want || err != nil {
-			t.Errorf("%s: %v at %v (%v), want %v", point, got, other.At, err, want)
+		if other, got := LastReadInstead(h, f); got != want || err != nil {
+			t.Errorf("%s: %v (%v), want %v", point, got, err, want)
+		} else if got && other.At.N != 1 {
+			t.Errorf("%s: the fault has moved to %v", point, other.At)
 		}
 	}
 }
