@@ -103,9 +103,8 @@ func timersDuringSkips(h []history.Event, publisher faults.Role) (timers []Timer
 }
 
 // idleTransactions returns a timer for each role that has left a transaction open from before a step of the clock until the trial's end.
-// A session's own timeout replaces that of the server.
 func idleTransactions(h []history.Event, timeoutOfServer time.Duration) (timers []Timer) {
-	lastStepSeq, closedSeqByConn, timeoutByConn := 0, map[int]int{}, map[int]time.Duration{}
+	lastStepSeq, closedSeqByConn, hasTimeout := 0, map[int]int{}, timeoutOfServer > 0
 	for _, e := range h {
 		switch {
 		case e.Clock != nil:
@@ -114,13 +113,15 @@ func idleTransactions(h []history.Event, timeoutOfServer time.Duration) (timers 
 		case e.Wire.What == history.WireClose:
 			closedSeqByConn[e.Wire.Conn] = cmp.Or(closedSeqByConn[e.Wire.Conn], e.Seq)
 		case e.Wire.TransactionTimeout > 0:
-			timeoutByConn[e.Wire.Conn] = e.Wire.TransactionTimeout
+			hasTimeout = true
 		}
 	}
-	if lastStepSeq == 0 || timeoutOfServer == 0 && len(timeoutByConn) == 0 {
+	if lastStepSeq == 0 || !hasTimeout {
 		return nil
 	}
-	for _, x := range history.NewView(h).Exchanges() {
+	exchanges := history.NewView(h).Exchanges()
+	timeoutByConn := timeoutsOfSessions(exchanges, timeoutOfServer)
+	for _, x := range exchanges {
 		isLeftOpen := x.Server() == faults.Postgres && x.RunsInTx() && x.EndOfTransaction() == nil
 		closedSeq, isClosed := closedSeqByConn[x.Conn]
 		spansStep := x.First.Seq < lastStepSeq && (!isClosed || closedSeq > lastStepSeq)
@@ -129,6 +130,21 @@ func idleTransactions(h []history.Event, timeoutOfServer time.Duration) (timers 
 		}
 	}
 	return timers
+}
+
+// timeoutsOfSessions returns the timeouts that replace the server's. One that a finished transaction has set may have ended with it.
+func timeoutsOfSessions(exchanges history.Exchanges, ofServer time.Duration) map[int]time.Duration {
+	timeoutByConn := map[int]time.Duration{}
+	for _, x := range exchanges {
+		switch own := x.First.Wire.TransactionTimeout; {
+		case own == 0:
+		case x.RunsInTx() && x.EndOfTransaction() != nil:
+			timeoutByConn[x.Conn] = max(own, cmp.Or(timeoutByConn[x.Conn], ofServer))
+		default:
+			timeoutByConn[x.Conn] = own
+		}
+	}
+	return timeoutByConn
 }
 
 // keepsConsumerAway reports whether a message would wait for the fault's end in real time too.

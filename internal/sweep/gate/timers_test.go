@@ -55,3 +55,30 @@ func TestOnlyATransactionThatStaysOpenWaitsForTheDatabasesTimeout(t *testing.T) 
 		}
 	}
 }
+
+func TestATimeoutMayEndWithTheTransactionThatSetIt(t *testing.T) {
+	for want, labels := range map[time.Duration][]string{
+		time.Second: {"begin", "set", "select outbox"},
+		time.Minute: {"begin", "set", "commit", "begin", "select outbox"},
+	} {
+		h := []history.Event{{Kind: history.KindTrial, Trial: &history.Trial{TransactionTimeout: time.Minute}}}
+		for i, label := range labels {
+			request := history.Wire{Link: "relay.0/postgres", Conn: 1, What: history.WireRequest, Exchange: uint64(i + 1), Label: label, N: 1}
+			reply := request
+			switch reply.What = history.WireReply; label {
+			case "set":
+				request.TransactionTimeout = time.Second
+			case "commit":
+				reply.Ended = history.EndedCommit
+			}
+			h = append(h, history.Event{Kind: history.KindWire, Wire: &request}, history.Event{Kind: history.KindWire, Wire: &reply})
+		}
+		h = append(h, history.Event{Kind: history.KindClock, Clock: &history.ClockSkip{By: time.Hour}})
+		for i := range h {
+			h[i].Seq = i + 1
+		}
+		if timers := RealTimers(h); len(timers) != 1 || timers[0].Length != want {
+			t.Errorf("after %v the timers are %v, want one of %v", labels, timers, want)
+		}
+	}
+}
