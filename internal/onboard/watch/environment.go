@@ -133,7 +133,8 @@ func (in *Init) addVariable(name string, v variable) bool {
 	if _, isSet := in.env()[name]; isSet {
 		return false
 	}
-	if in.isSetByFiles(name) {
+	isLeftEmpty := func(s hints.Setting) bool { return s.Name == name && s.Template != "" && in.isEmptyByChoice(s) }
+	if in.isSetByFiles(name) || slices.ContainsFunc(in.Folder.Settings, isLeftEmpty) {
 		return false
 	}
 	in.foundEnv[name] = v
@@ -144,7 +145,7 @@ func (in *Init) addVariable(name string, v variable) bool {
 // addAddressVariables leads the addresses in the folder's settings to the trial's servers. It returns the new names.
 func (in *Init) addAddressVariables() (names []string) {
 	for _, s := range slices.Concat(in.Folder.PortVariables(in.appPort()), in.Folder.Settings, in.Folder.SettingsFor(in.certainKind())) {
-		if s.Template != "" && !in.isEmptyByChoice(s) && in.addVariable(s.Name, fromFile(s, in.addressOf(s))) {
+		if s.Template != "" && in.addVariable(s.Name, fromFile(s, in.addressOf(s))) {
 			names = append(names, s.Name)
 		}
 	}

@@ -74,7 +74,7 @@ func TestAFailedStartGetsOnlyTheVariablesThatItMayNeed(t *testing.T) {
 func TestAnEmptyAddressIsFilledOnlyIfNoOtherLeadsToItsServer(t *testing.T) {
 	for other, want := range map[string]bool{"NATS_URL=nats://localhost:4222": false, "DATABASE_URL=postgres://db/shop": true} {
 		in := preparedInit(t, true, map[string]string{".env": "JOBS_NATS_URL=\n" + other})
-		adapted(t, in, &Findings{Failure: &diagnosis.Failure{Step: diagnosis.App, Evidence: []string{"an import has failed"}}})
+		adapted(t, in, &Findings{Failure: &diagnosis.Failure{Step: diagnosis.App, Evidence: []string{"an import has failed, with JOBS_NATS_URL="}}})
 		if got := loaded(t, in).App.Env["JOBS_NATS_URL"]; (got != "") != want {
 			t.Errorf("beside %s, the empty variable has become %q", other, got)
 		}
