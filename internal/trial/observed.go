@@ -31,6 +31,8 @@ type Observed struct {
 	BusyTime time.Duration
 
 	deliveryHolds []*wire.MessageHold
+	// stuckCountByConsumer counts the messages that a consumer has left unacknowledged through several deliveries.
+	stuckCountByConsumer map[string]int
 
 	mu              sync.Mutex
 	sent, delivered []route.Message
@@ -38,7 +40,7 @@ type Observed struct {
 
 func (o *Observed) start(ctx context.Context, l *Live) error {
 	o.mu.Lock()
-	o.Live, o.sent, o.delivered = l, nil, nil
+	o.Live, o.sent, o.delivered, o.stuckCountByConsumer = l, nil, nil, map[string]int{}
 	o.mu.Unlock()
 	l.BeginSchedule()
 	return l.Start(ctx, faults.Roles()...)
@@ -122,16 +124,28 @@ func (o *Observed) ReadRows(ctx context.Context, rows []route.OldRow) []route.Re
 // AwaitRest returns when the service has done nothing for the rest time, on its own clock, and no redelivery is due.
 func (o *Observed) AwaitRest(ctx context.Context, b route.Background) error {
 	const maxRedeliveries = 3 // a consumer may never acknowledge
-	err := o.awaitSilence(ctx, b)
-	for n, isRedelivered := 0, true; n < maxRedeliveries && isRedelivered && err == nil; n++ {
+	err, isRedelivered := o.awaitSilence(ctx, b), true
+	for n := 0; n < maxRedeliveries && isRedelivered && err == nil; n++ {
 		if isRedelivered, err = o.awaitRedelivery(ctx); isRedelivered {
 			err = o.awaitSilence(ctx, b)
 		}
+	}
+	if err == nil && isRedelivered {
+		err = o.noteStuckMessages(ctx)
 	}
 	if err != nil {
 		return err
 	}
 	return o.DB.FlushCommits(ctx)
+}
+
+// noteStuckMessages keeps each later request from waiting for the same messages again, in real time.
+func (o *Observed) noteStuckMessages(ctx context.Context) error {
+	consumers, err := o.trial.ledgers.Stream.Consumers(ctx)
+	for _, c := range consumers {
+		o.stuckCountByConsumer[c.Name] = c.AckPending
+	}
+	return err
 }
 
 // awaitRedelivery reports whether the broker has repeated a message that nobody had acknowledged. Its timer does not skip, and a
@@ -149,7 +163,7 @@ func (o *Observed) awaitRedelivery(ctx context.Context) (bool, error) {
 	for begin, before := time.Now(), deliveryCount(); deliveryCount() == before; {
 		consumers, err := o.trial.ledgers.Stream.Consumers(ctx)
 		mayRedeliver := func(c broker.Consumer) bool {
-			return c.AckPending > 0 && c.AckWait <= longestAckWait && time.Since(begin) < 2*c.AckWait
+			return c.AckPending > o.stuckCountByConsumer[c.Name] && c.AckWait <= longestAckWait && time.Since(begin) < 2*c.AckWait
 		}
 		if err != nil || !slices.ContainsFunc(consumers, mayRedeliver) {
 			return err == nil && deliveryCount() > before, err
