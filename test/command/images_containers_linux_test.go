@@ -225,6 +225,11 @@ func TestContainerInitTakesAServiceInAnotherFolder(t *testing.T) {
 			t.Errorf("the manifest lacks %q: %s", want, manifest)
 		}
 	}
+	// Without its table the consumer gets only the first event, like one that shares its subscription.
+	p.expect(statusPass, []string{"init", "--yes", "--force", "--images", "--no-quick", "--request", marketRequest})
+	if manifest := textOf(t, filepath.Join(p.dir, "outbox.yaml")); !strings.Contains(manifest, "loyalty/tables.sql") || !strings.Contains(manifest, "effects: [set points]") {
+		t.Errorf("the manifest for one order lacks the consumer: %s", manifest)
+	}
 }
 
 // The image of NATS has only a static Go program.
