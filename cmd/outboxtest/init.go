@@ -17,6 +17,9 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/record"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/supply"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
@@ -37,25 +40,26 @@ type initCommand struct {
 	startsNothing, skipsQuickRun, skipsIsolation bool
 	updatesManifest, offersTLS                   bool
 	envAssignments                               []string
-	textsByPart                                  map[watch.Part]*[]string
+	textsByPart                                  map[service.Part]*[]string
 
 	images imageChoice
 
 	records       bool
-	recordOptions watch.RecordOptions
-	recorder      *watch.Recorder
+	recordOptions record.Options
+	recorder      *record.Recorder
 
 	// givenWords are the arguments so far, for the command that is to be tried next.
 	givenWords []string
 	// awaitsAcceptance means that only --yes is missing, so that the flags for the missing keys would be wrong advice.
 	awaitsAcceptance bool
-	service          *watch.Init
+	service          *service.Service
+	supplier         *supply.Supplier
 	attempts         *attemptPrinter
 	terminal         *dialogue.Terminal // nil if nobody can answer questions
 }
 
 func newInitCommand(a *cliApp) *cobra.Command {
-	c := &initCommand{app: a, linePrinter: labeledLinePrinter{a.stdout}, textsByPart: map[watch.Part]*[]string{}}
+	c := &initCommand{app: a, linePrinter: labeledLinePrinter{a.stdout}, textsByPart: map[service.Part]*[]string{}}
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER]",
 		Short: "Watch a service, write its manifest, and test it",
@@ -132,9 +136,10 @@ func (c *initCommand) run(cmd *cobra.Command, _ []string) (verdict properties.Ve
 	}
 	c.givenWords = wordsOf(cmd)
 	name := cmp.Or(c.targetName, strings.Trim(notInNamePattern.ReplaceAllString(folderName(folder), "-"), "-._"), "service")
-	if c.service, err = watch.NewInit(ctx, folder, name); err != nil {
+	if c.service, err = service.New(ctx, folder, name); err != nil {
 		return "", exit.BadInput("%v", err)
 	}
+	c.supplier = supply.New(c.service)
 	c.attempts = &attemptPrinter{printLine: func(label, text string) { c.linePrinter.printLabeledLine(label, "%s", text) }}
 	c.attempts.isVerbose = c.serverFlags.verbose || c.records // a user who sends requests has to know of each restart
 	c.service.Ask, c.service.Tell = c.askAfterStart, c.attempts.tell
@@ -186,7 +191,7 @@ func (c *initCommand) startServersAndWatch(ctx context.Context, o harness.Option
 }
 
 // askAfterStart first shows what has led to the question.
-func (c *initCommand) askAfterStart(ctx context.Context, part watch.Part) error {
+func (c *initCommand) askAfterStart(ctx context.Context, part service.Part) error {
 	if c.terminal != nil {
 		c.attempts.printAttempts()
 	}
@@ -203,14 +208,14 @@ func (c *initCommand) printStarts(found *watch.Findings) {
 		c.attempts.printAttempts()
 	default:
 		c.attempts.end("")
-		for _, line := range c.service.Supplied() {
+		for _, line := range c.supplier.Supplied() {
 			c.attempts.tell(line.Label, line.Text)
 		}
 	}
 }
 
 // askForMissing asks for each of the parts that the manifest still lacks.
-func (c *initCommand) askForMissing(ctx context.Context, parts ...watch.Part) error {
+func (c *initCommand) askForMissing(ctx context.Context, parts ...service.Part) error {
 	for _, part := range parts {
 		if slices.Contains(c.service.Finish(), part.Key()) {
 			if err := c.ask(ctx, part); err != nil {
@@ -283,7 +288,7 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session, path
 		c.linePrinter.printLabeledLine("isolate", "%v; the service gets its addresses by variables instead", obstacle)
 	}
 	c.service.Prepare(obstacle == nil && !c.skipsIsolation)
-	if err := c.service.TryDatabaseSettings(ctx, s); err != nil {
+	if err := c.supplier.TryDatabaseSettings(ctx, s); err != nil {
 		return nil, err
 	}
 	if err := c.confirmRisks(ctx, c.service.RisksWithoutIsolation()); err != nil {
@@ -317,7 +322,7 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session, path
 	if found.Unchecked != "" {
 		c.linePrinter.printLabeledLine("not checked", "%s", found.Unchecked)
 	}
-	if found.Finding != "" && !c.service.IsGiven(watch.EventID.Key()) {
+	if found.Finding != "" && !c.service.IsGiven(service.EventID.Key()) {
 		c.linePrinter.printLabeledLine("finding", "%s", found.Finding)
 	}
 	if found.Committed.Why == "" { // no order got in, so an answer about events would be of no use

@@ -5,13 +5,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 )
 
 // slowStepTime is how long a step of init may last before it is named.
 const slowStepTime = 3 * time.Second
 
-// attemptPrinter prints the lines of [watch.Init.Tell]. Unless it is verbose, it holds back the starts that have failed, and the steps
+// attemptPrinter prints the lines of [service.Service.Tell]. Unless it is verbose, it holds back the starts that have failed, and the steps
 // that end soon. It is safe for concurrent use.
 type attemptPrinter struct {
 	printLine func(label, text string)
@@ -32,14 +32,14 @@ func (p *attemptPrinter) tell(label, text string) {
 	switch p.stepNumber++; {
 	case p.isVerbose:
 		p.printLine(label, text)
-	case label == watch.LabelFailure:
+	case label == service.LabelFailure:
 		p.failure = text
-	case label == watch.LabelRetry:
+	case label == service.LabelRetry:
 		p.retries, p.retryCount, p.failure = append(p.retries, text), p.retryCount+1, ""
-	case label == watch.LabelStep && p.hasBegun:
+	case label == service.LabelStep && p.hasBegun:
 		p.printIfSlow(p.stepNumber, text)
 	default:
-		p.hasBegun = p.hasBegun || label == watch.LabelStep
+		p.hasBegun = p.hasBegun || label == service.LabelStep
 		p.printLine(label, text)
 	}
 }
@@ -53,7 +53,7 @@ func (p *attemptPrinter) printIfSlow(stepNumber int, text string) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if p.stepNumber == stepNumber {
-			p.printLine(watch.LabelStep, text)
+			p.printLine(service.LabelStep, text)
 		}
 	})
 }
@@ -72,10 +72,10 @@ func (p *attemptPrinter) printAttempts() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, why := range p.retries {
-		p.printLine(watch.LabelRetry, why)
+		p.printLine(service.LabelRetry, why)
 	}
 	if p.failure != "" {
-		p.printLine(watch.LabelFailure, p.failure)
+		p.printLine(service.LabelFailure, p.failure)
 	}
 	p.stepNumber, p.retries, p.failure = p.stepNumber+1, nil, ""
 }

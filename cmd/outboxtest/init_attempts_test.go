@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 )
 
 func TestInitPrintsAnAttemptOnlyIfItMatters(t *testing.T) {
@@ -23,10 +23,10 @@ func TestInitPrintsAnAttemptOnlyIfItMatters(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var lines []string
 			p := &attemptPrinter{isVerbose: c.isVerbose, printLine: func(_, text string) { lines = append(lines, text) }}
-			p.tell(watch.LabelStep, "start")
-			p.tell(watch.LabelFailure, "crash")
-			p.tell(watch.LabelRetry, "tables")
-			p.tell(watch.LabelStep, "start")
+			p.tell(service.LabelStep, "start")
+			p.tell(service.LabelFailure, "crash")
+			p.tell(service.LabelRetry, "tables")
+			p.tell(service.LabelStep, "start")
 			time.Sleep(c.stepTime)
 			if p.end(c.failure); c.failure != "" {
 				p.printAttempts()

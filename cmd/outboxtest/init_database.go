@@ -21,7 +21,7 @@ func databaseKindOfFlags(o harness.Options) databases.Kind {
 }
 
 func (c *initCommand) printNotReproduced(s *session.Session) {
-	for _, phrase := range c.service.NotReproduced(s) {
+	for _, phrase := range c.supplier.NotReproduced(s) {
 		c.linePrinter.printLabeledLine("database", "not reproduced: %s", phrase)
 	}
 }

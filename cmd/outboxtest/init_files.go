@@ -10,7 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/docs"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/draft"
 	"github.com/outboxtest/outboxtest/properties"
 )
 

@@ -11,7 +11,8 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/host/outer"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/supply"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -27,7 +28,7 @@ type imageChoice struct {
 	// startsOver is set when the present attempt has ended because an image has what it lacked.
 	startsOver bool
 	// proposedServices are the lines for the side services that come with the images.
-	proposedServices []watch.Proposed
+	proposedServices []service.Proposed
 	// takesDatabase is set once this machine's database has lacked something.
 	takesDatabase bool
 }
@@ -50,7 +51,7 @@ func (c *initCommand) chooseImages(ctx context.Context, o harness.Options) (err 
 	if choice.isForbidden {
 		return nil
 	}
-	c.service.StartsOver = func(lack watch.Lack) bool {
+	c.supplier.StartsOver = func(lack supply.Lack) bool {
 		choice.startsOver = c.takeImageFor(ctx, o, lack)
 		return choice.startsOver
 	}
@@ -70,7 +71,7 @@ func (c *initCommand) chooseImages(ctx context.Context, o harness.Options) (err 
 		choice.why = "you have given --images"
 	case choice.why == "" && c.service.CanUseImages():
 		if lack := c.service.WhatHostLacks(); lack != "" {
-			c.takeImageFor(ctx, o, watch.Lack{What: lack})
+			c.takeImageFor(ctx, o, supply.Lack{What: lack})
 		}
 	}
 	if choice.why == "" {
@@ -100,7 +101,7 @@ func (c *initCommand) moveOutForImages(ctx context.Context, o harness.Options) *
 }
 
 // takeImageFor reports whether the next attempt will have what this one lacks.
-func (c *initCommand) takeImageFor(ctx context.Context, o harness.Options, lack watch.Lack) bool {
+func (c *initCommand) takeImageFor(ctx context.Context, o harness.Options, lack supply.Lack) bool {
 	if lack.DatabaseImage == "" {
 		if c.whyNoImages(ctx, o) == nil {
 			c.images.why = lack.What

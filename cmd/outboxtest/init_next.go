@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -36,9 +37,9 @@ func (c *initCommand) wayOnAfter(found *watch.Findings) wayOn {
 // mayBeMistyped reports whether the service does not know the path or the method of a request that the user has typed.
 // A request from a recording or a document is spelled right, so there a 404 more likely means a missing row.
 func (c *initCommand) mayBeMistyped(refusal watch.Reply) bool {
-	parts := []watch.Part{watch.Request, watch.Order}
+	parts := []service.Part{service.Request, service.Order}
 	if refusal.IsToSetup {
-		parts = []watch.Part{watch.Setup}
+		parts = []service.Part{service.Setup}
 	}
 	isTyped := len(withoutFlags(c.givenWords, parts...)) < len(c.givenWords)
 	return isTyped && (refusal.Status == http.StatusNotFound || refusal.Status == http.StatusMethodNotAllowed)
@@ -48,17 +49,17 @@ func (c *initCommand) mayBeMistyped(refusal watch.Reply) bool {
 // only save time, so they do not make it another command.
 func (c *initCommand) commandFor(way wayOn, learned []string) string {
 	var words []string
-	add := func(isNeeded bool, part watch.Part, text string) {
+	add := func(isNeeded bool, part service.Part, text string) {
 		if isNeeded && !c.service.IsGiven(part.Key()) {
 			words, learned = append(words, "--"+string(part), text), withoutFlags(learned, part)
 		}
 	}
-	add(way.needsStart, watch.Start, "COMMAND")
-	add(way.needsRelay, watch.Relay, "COMMAND")
-	add(way.needsDump, watch.Schema, "dump.sql")
+	add(way.needsStart, service.Start, "COMMAND")
+	add(way.needsRelay, service.Relay, "COMMAND")
+	add(way.needsDump, service.Schema, "dump.sql")
 	next := *c
 	if way.needsRecording && !c.records {
-		words, next.givenWords = append(words, "--record"), withoutFlags(c.givenWords, watch.Request, watch.Requests, watch.Order)
+		words, next.givenWords = append(words, "--record"), withoutFlags(c.givenWords, service.Request, service.Requests, service.Order)
 	}
 	if len(words) == 0 {
 		return ""
@@ -67,9 +68,9 @@ func (c *initCommand) commandFor(way wayOn, learned []string) string {
 }
 
 // withoutFlags returns the words without the flags of the parts, and without their values.
-func withoutFlags(words []string, parts ...watch.Part) (kept []string) {
+func withoutFlags(words []string, parts ...service.Part) (kept []string) {
 	for i := 0; i < len(words); i++ {
-		if slices.ContainsFunc(parts, func(part watch.Part) bool { return words[i] == "--"+string(part) }) {
+		if slices.ContainsFunc(parts, func(part service.Part) bool { return words[i] == "--"+string(part) }) {
 			i++
 		} else {
 			kept = append(kept, words[i])
@@ -95,10 +96,10 @@ func (c *initCommand) printWayOn(way wayOn, learned []string) {
 
 // printNextAttempt follows a failure. The requests that init has made up are there for the user to correct.
 func (c *initCommand) printNextAttempt(found *watch.Findings) {
-	for _, text := range c.service.TriedRequests() {
+	for _, text := range c.supplier.TriedRequests() {
 		c.linePrinter.printLineToPaste("tried", text)
 	}
-	c.printWayOn(c.wayOnAfter(found), c.service.LearnedFlags(found))
+	c.printWayOn(c.wayOnAfter(found), c.supplier.LearnedFlags(found))
 }
 
 // printWhatFolderLacks comes before anything starts. Only a missing start command ends init, because the service may supply the rest.
@@ -107,12 +108,12 @@ func (c *initCommand) printWhatFolderLacks() {
 		return
 	}
 	missing := c.service.Finish()
-	if slices.Contains(missing, watch.Start.Key()) {
+	if slices.Contains(missing, service.Start.Key()) {
 		c.linePrinter.printLabeledLine("missing", "The folder does not say how the service starts.")
-		c.printWayOn(wayOn{needsStart: true, needsDump: !c.service.IsGiven(watch.Schema.Key()), needsRecording: c.service.HasNoSourceOfRequests()}, nil)
+		c.printWayOn(wayOn{needsStart: true, needsDump: !c.service.IsGiven(service.Schema.Key()), needsRecording: c.service.HasNoSourceOfRequests()}, nil)
 		return
 	}
-	if len(c.service.Folder.Schemas) == 0 && !c.service.IsGiven(watch.Schema.Key()) {
+	if len(c.service.Folder.Schemas) == 0 && !c.service.IsGiven(service.Schema.Key()) {
 		c.linePrinter.printLabeledLine("missing", "The folder has no schema. Unless the service creates its tables, give a dump of your database with --schema dump.sql.")
 	}
 	if c.service.HasNoSourceOfRequests() && !c.records {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 )
 
@@ -19,15 +20,15 @@ func TestTheNextCommandIsNeverTheOneThatFailed(t *testing.T) {
 		{diagnosis.Order, "--schema none", "--schema none --tls --record"},
 		{diagnosis.Order, "--schema none --record", ""},
 	} {
-		service, err := watch.NewInit(t.Context(), t.TempDir(), "shop")
+		svc, err := service.New(t.Context(), t.TempDir(), "shop")
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := &initCommand{service: service, givenWords: strings.Fields(row.given)}
+		c := &initCommand{service: svc, givenWords: strings.Fields(row.given)}
 		for flag := range slices.Chunk(c.givenWords, 2) {
 			if flag[0] == "--record" {
 				c.records = true
-			} else if err := service.Set(watch.Part(flag[0][2:]), flag[1]); err != nil {
+			} else if err := svc.Set(service.Part(flag[0][2:]), flag[1]); err != nil {
 				t.Fatal(err)
 			}
 		}

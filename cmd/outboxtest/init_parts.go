@@ -13,39 +13,39 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
 // initPart describes one thing that the user can tell init, by a flag or in answer to a question.
 type initPart struct {
-	watch.Part
+	service.Part
 	usage, question, example string
 }
 
 func initParts() []initPart {
 	return []initPart{
-		{watch.Start, "the `COMMAND` that starts the service", "Which command starts the service?", "./service"},
+		{service.Start, "the `COMMAND` that starts the service", "Which command starts the service?", "./service"},
 		// The setup is read first, because a request may use its answers.
-		{watch.Setup, "a `REQUEST` that comes before the first order, such as a login, an SQL file, or sql followed by statements; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
-		{watch.Request, "the `REQUEST` that places one order: a curl or grpcurl command, or any other command; repeat the flag for each further operation or route, which uses a field of an earlier answer as $NAME", "Which request places one order?",
+		{service.Setup, "a `REQUEST` that comes before the first order, such as a login, an SQL file, or sql followed by statements; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
+		{service.Request, "the `REQUEST` that places one order: a curl or grpcurl command, or any other command; repeat the flag for each further operation or route, which uses a field of an earlier answer as $NAME", "Which request places one order?",
 			`curl -X POST localhost:8080/orders -d '{"sku":"a","note":"x"}'`},
-		{watch.Requests, "take the routes from a `FILE`: the HAR file of a browser or an end-to-end test, an .http file, or an OpenAPI document", "", ""},
-		{watch.Order, "like --request, as `TEXT`: POST /orders and a body, or sql followed by statements, or stdio", "", ""},
-		{watch.Service, "a side service such as a cache or a mock, as `PORT=COMMAND`: the port at which your service expects it, and a command that listens on {{.Port}}; the flag may be repeated", "", ""},
-		{watch.EnvFile, "give the processes the variables of this `FILE`, in place of those in .env; the flag may be repeated", "", ""},
-		{watch.Ready, "`WHEN` the service is ready: GET /path, port, or log followed by a regular expression (default: port)", "", ""},
+		{service.Requests, "take the routes from a `FILE`: the HAR file of a browser or an end-to-end test, an .http file, or an OpenAPI document", "", ""},
+		{service.Order, "like --request, as `TEXT`: POST /orders and a body, or sql followed by statements, or stdio", "", ""},
+		{service.SideService, "a side service such as a cache or a mock, as `PORT=COMMAND`: the port at which your service expects it, and a command that listens on {{.Port}}; the flag may be repeated", "", ""},
+		{service.EnvFile, "give the processes the variables of this `FILE`, in place of those in .env; the flag may be repeated", "", ""},
+		{service.Ready, "`WHEN` the service is ready: GET /path, port, or log followed by a regular expression (default: port)", "", ""},
 		// The consumers are read first, because a schema may name one.
-		{watch.Consumer, "the `COMMAND` that starts your consumer, in place of those in the compose file or the Procfile; for several, repeat the flag with NAME:COMMAND", "", ""},
-		{watch.Schema, "`HOW` the tables are created: SQL files, their folder, a migration command, by app, or none; consumer:HOW is for a database that the consumer has to itself", "How are the tables created? Name SQL files, or a command.", "npm run migrate"},
-		{watch.Relay, "the `COMMAND` that starts the relay, the curl command that a scheduler sends, or app if the service publishes the events itself; a period may come first, as in every 5m COMMAND", "Which command starts the process that publishes the events?", "./relay"},
-		{watch.Broker, "the `KIND` of destination that the events go to: " + strings.Join(brokers.Kinds(), ", "), "", ""},
-		{watch.Topic, "the `NAMES` of the NATS subjects, RabbitMQ exchanges, Kafka topics, SQS queues, Redis keys or HTTP paths", "", ""},
-		{watch.Committed, "the `QUERY` for committed orders: it selects the column with the order's name, and the row's own id", "Which query returns the committed orders?", "SELECT ref, id FROM orders"},
-		{watch.Pending, "the `QUERY` that counts the events that are not published yet", "", ""},
-		{watch.EventOrder, "the `RULE` that finds the order in an event, such as body:$.order", "Where does an event name its order?", "body:$.order"},
-		{watch.EventID, "the `RULE` that finds the id of an event, such as header:Event-Id", "Where does an event have its id?", "header:Event-Id"},
+		{service.Consumer, "the `COMMAND` that starts your consumer, in place of those in the compose file or the Procfile; for several, repeat the flag with NAME:COMMAND", "", ""},
+		{service.Schema, "`HOW` the tables are created: SQL files, their folder, a migration command, by app, or none; consumer:HOW is for a database that the consumer has to itself", "How are the tables created? Name SQL files, or a command.", "npm run migrate"},
+		{service.Relay, "the `COMMAND` that starts the relay, the curl command that a scheduler sends, or app if the service publishes the events itself; a period may come first, as in every 5m COMMAND", "Which command starts the process that publishes the events?", "./relay"},
+		{service.Broker, "the `KIND` of destination that the events go to: " + strings.Join(brokers.Kinds(), ", "), "", ""},
+		{service.Topic, "the `NAMES` of the NATS subjects, RabbitMQ exchanges, Kafka topics, SQS queues, Redis keys or HTTP paths", "", ""},
+		{service.Committed, "the `QUERY` for committed orders: it selects the column with the order's name, and the row's own id", "Which query returns the committed orders?", "SELECT ref, id FROM orders"},
+		{service.Pending, "the `QUERY` that counts the events that are not published yet", "", ""},
+		{service.EventOrder, "the `RULE` that finds the order in an event, such as body:$.order", "Where does an event name its order?", "body:$.order"},
+		{service.EventID, "the `RULE` that finds the id of an event, such as header:Event-Id", "Where does an event have its id?", "header:Event-Id"},
 	}
 }
 
@@ -59,18 +59,18 @@ func findInitPart(matches func(initPart) bool) (initPart, bool) {
 
 // setPartsFromFlags gives init what the flags say.
 func (c *initCommand) setPartsFromFlags(cmd *cobra.Command) error {
-	if cmd.Flags().Changed(string(watch.Request)) && cmd.Flags().Changed(string(watch.Order)) {
+	if cmd.Flags().Changed(string(service.Request)) && cmd.Flags().Changed(string(service.Order)) {
 		return exit.BadInput("--request and --order both say how to place an order: leave one of them out")
 	}
-	if cmd.Flags().Changed(string(watch.Requests)) && (cmd.Flags().Changed(string(watch.Request)) || cmd.Flags().Changed(string(watch.Order))) {
+	if cmd.Flags().Changed(string(service.Requests)) && (cmd.Flags().Changed(string(service.Request)) || cmd.Flags().Changed(string(service.Order))) {
 		return exit.BadInput("--requests replaces --request and --order: record all requests in the file, or give each with --request")
 	}
 	// The flag --broker replaces the manifest's broker, so the service can be watched only with that kind.
 	if given, ok := brokers.Find(func(d brokers.Descriptor) bool {
 		source := strings.TrimPrefix(c.serverFlags.unvalidatedOptions.Broker, serverSourceContainer+":")
 		return source == string(d.Kind) || strings.HasPrefix(source, d.ServerURLScheme+"://")
-	}); ok && len(*c.textsByPart[watch.Broker]) == 0 {
-		*c.textsByPart[watch.Broker] = []string{string(given.Kind)}
+	}); ok && len(*c.textsByPart[service.Broker]) == 0 {
+		*c.textsByPart[service.Broker] = []string{string(given.Kind)}
 	}
 	for _, part := range initParts() {
 		for _, text := range *c.textsByPart[part.Part] {
@@ -92,16 +92,16 @@ func (c *initCommand) setPartsFromFlags(cmd *cobra.Command) error {
 }
 
 // ask asks for a part, if there is a terminal.
-func (c *initCommand) ask(ctx context.Context, part watch.Part) error {
+func (c *initCommand) ask(ctx context.Context, part service.Part) error {
 	if c.terminal == nil {
 		return nil
 	}
 	described, _ := findInitPart(func(p initPart) bool { return p.Part == part })
 	q := dialogue.Question{Text: described.question, Help: []string{"For example: " + described.example}}
-	if part == watch.Request {
+	if part == service.Request {
 		q.Help = append(q.Help, "Or press Enter, and then send your requests to outboxtest init --force --record.")
 	}
-	if part == watch.Start {
+	if part == service.Start {
 		for _, p := range c.service.Folder.Starts {
 			q.Help, q.Proposal = append(q.Help, p.Source+" has: "+p.Text), cmp.Or(q.Proposal, p.Text)
 		}

@@ -11,35 +11,35 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/dialogue"
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 )
 
 // propose shows what the folder says about the service, and has it confirmed. It reports whether the service can be watched.
 func (c *initCommand) propose(ctx context.Context) (canStart bool, err error) {
-	lacks := func(part watch.Part) bool { return slices.Contains(c.service.Finish(), part.Key()) }
-	proposesStart, proposesRequests := lacks(watch.Start), lacks(watch.Request) && !c.service.HasGivenDocument() && !c.records
+	lacks := func(part service.Part) bool { return slices.Contains(c.service.Finish(), part.Key()) }
+	proposesStart, proposesRequests := lacks(service.Start), lacks(service.Request) && !c.service.HasGivenDocument() && !c.records
 	if err := c.service.CheckComposeFiles(); err != nil {
 		return false, exit.BadInput("%v", err)
 	}
 	lines := append(c.service.Propose(), c.images.proposedServices...)
-	if err := c.askForMissing(ctx, watch.Start); err != nil {
+	if err := c.askForMissing(ctx, service.Start); err != nil {
 		return false, err
 	}
-	if lacks(watch.Start) {
+	if lacks(service.Start) {
 		c.printWhatFolderLacks()
 		return false, nil
 	}
 	if proposesRequests && !c.startsNothing {
 		lines = append(lines, c.service.ProposeRequests())
 	}
-	for _, p := range slices.CompactFunc(lines, func(a, b watch.Proposed) bool { return a.Text == b.Text }) {
+	for _, p := range slices.CompactFunc(lines, func(a, b service.Proposed) bool { return a.Text == b.Text }) {
 		c.linePrinter.printLabeledLine(p.Label, "%s", strings.TrimSuffix(p.Text+", from "+p.Source, ", from "))
 	}
 	c.printWhatFolderLacks()
 	switch {
 	case c.terminal != nil && (proposesStart || proposesRequests):
 		isAccepted, err := c.confirmProposal(ctx)
-		return isAccepted || c.records || !lacks(watch.Request), err
+		return isAccepted || c.records || !lacks(service.Request), err
 	case proposesRequests && !c.acceptAllProposals && !c.startsNothing:
 		c.linePrinter.printLineToPaste("next", "to accept this: "+c.nextAttempt("--yes"))
 		c.awaitsAcceptance = proposesStart
@@ -55,15 +55,15 @@ func (c *initCommand) confirmProposal(ctx context.Context) (isAccepted bool, err
 			return isAccepted, err
 		}
 	}
-	if !c.service.IsGiven(watch.Start.Key()) {
-		if err := c.ask(ctx, watch.Start); err != nil {
+	if !c.service.IsGiven(service.Start.Key()) {
+		if err := c.ask(ctx, service.Start); err != nil {
 			return false, err
 		}
 	}
 	if c.records {
 		return false, nil
 	}
-	return false, c.askForMissing(ctx, watch.Request)
+	return false, c.askForMissing(ctx, service.Request)
 }
 
 func (c *initCommand) confirm(ctx context.Context, q dialogue.Question) (isConfirmed bool, err error) {

@@ -12,6 +12,9 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/dialogue"
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/internal/host/outer"
+	"github.com/outboxtest/outboxtest/internal/onboard/orders"
+	"github.com/outboxtest/outboxtest/internal/onboard/record"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 )
@@ -39,7 +42,7 @@ func (c *initCommand) checkRecordFlags(cmd *cobra.Command) error {
 		}
 		return nil
 	}
-	for _, flag := range []string{string(watch.Request), string(watch.Requests), string(watch.Order), "no-trial", "update"} {
+	for _, flag := range []string{string(service.Request), string(service.Requests), string(service.Order), "no-trial", "update"} {
 		if cmd.Flags().Changed(flag) {
 			return exit.BadInput("--record starts the service, and takes the requests that you send to it: leave out --%s", flag)
 		}
@@ -62,30 +65,31 @@ func (c *initCommand) openRecorder() (err error) {
 	o := c.recordOptions
 	o.AwaitEnter = dialogue.NewTerminal(c.app.stdin, c.app.stderr).AwaitEnter
 	o.ShowOutput = func(line string) { fmt.Fprintln(c.app.stderr, "  "+line) }
-	c.recorder, err = c.service.NewRecorder(o)
+	c.recorder, err = record.New(c.supplier, o)
 	return c.explainRecordError(err)
 }
 
 // recordAndWatch looks for an order only if the user has typed or described one, or if the requests give no route.
 func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session, path string) (watched *watch.Findings, err error) {
+	search := &orders.Search{Supplier: c.supplier}
 	if c.records {
-		return c.recordRoutes(ctx, s, path)
+		return c.recordRoutes(ctx, s, search, path)
 	}
 	if c.service.ListRequestsWithKey(); !c.service.HasList() {
-		if watched, err = c.service.Watch(ctx, s); err != nil || !c.service.HasList() {
+		if watched, err = search.Watch(ctx, s); err != nil || !c.service.HasList() {
 			return watched, err
 		}
 	}
 	if c.service.NeedsOrder() {
-		if found, err := c.service.TryOrder(ctx, s); found != nil || err != nil {
+		if found, err := search.TryOrder(ctx, s); found != nil || err != nil {
 			return found, err
 		}
 	}
 	if err := c.openRecorder(); err != nil {
 		return nil, err
 	}
-	found, err := c.recordRoutes(ctx, s, path)
-	if err == nil && found.Failure != nil && c.service.ReturnToOrder(watched) {
+	found, err := c.recordRoutes(ctx, s, search, path)
+	if err == nil && found.Failure != nil && search.ReturnToOrder(watched) {
 		watched.LogsDir = found.LogsDir
 		return watched, nil
 	}
@@ -93,20 +97,20 @@ func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session, pa
 }
 
 // recordRoutes returns findings with a failure unless the draft has got routes or an order.
-func (c *initCommand) recordRoutes(ctx context.Context, s *session.Session, path string) (*watch.Findings, error) {
+func (c *initCommand) recordRoutes(ctx context.Context, s *session.Session, search *orders.Search, path string) (*watch.Findings, error) {
 	found, err := c.recorder.Record(ctx, s)
 	if found != nil || err != nil {
 		return found, c.explainRecordError(err)
 	}
 	if c.service.NeedsOrder() {
-		if found, err = c.recorder.TryOrder(ctx, s); found != nil || err != nil {
+		if found, err = search.TryRecorded(ctx, s, c.recorder.Sent()); found != nil || err != nil {
 			return found, err
 		}
 	}
 	if hasRoutes, err := c.findRoutesOfRecording(ctx, s, path); hasRoutes || err != nil {
 		return c.recorder.LastStart(), err
 	}
-	if found, err = c.recorder.TryOrder(ctx, s); found != nil || err != nil {
+	if found, err = search.TryRecorded(ctx, s, c.recorder.Sent()); found != nil || err != nil {
 		return found, err
 	}
 	found = c.recorder.LastStart()
@@ -116,7 +120,7 @@ func (c *initCommand) recordRoutes(ctx context.Context, s *session.Session, path
 
 func (c *initCommand) explainRecordError(err error) error {
 	switch {
-	case !errors.As(err, new(watch.RecordError)):
+	case !errors.As(err, new(record.Error)):
 		return err
 	case c.records:
 		return exit.BadInput("--record: %v", err)

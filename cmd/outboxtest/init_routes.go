@@ -10,9 +10,10 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
+	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/routes"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/sweep"
@@ -137,7 +138,7 @@ func findUpdatesOfRoutes(ctx context.Context, s *session.Session, target manifes
 	if err != nil || !hasGrown {
 		return nil, err
 	}
-	return []watch.Update{{Key: watch.RoutesKey, Old: routesAsLists(listed), New: routesAsLists(merged)}}, nil
+	return []watch.Update{{Key: service.RoutesKey, Old: routesAsLists(listed), New: routesAsLists(merged)}}, nil
 }
 
 func routesAsLists(entries map[string]manifest.Route) map[string]map[string]any {
@@ -158,7 +159,7 @@ func routesAsLists(entries map[string]manifest.Route) map[string]map[string]any 
 
 // completeOrders asks for the keys that the orders lack, and tries the requests that are no operations as routes.
 func (c *initCommand) completeOrders(ctx context.Context, s *session.Session, found *watch.Findings) error {
-	err := c.askForMissing(ctx, watch.Committed, watch.EventOrder, watch.EventID)
+	err := c.askForMissing(ctx, service.Committed, service.EventOrder, service.EventID)
 	if others := found.Operations.Others; err == nil && len(others) > 0 && len(c.service.Finish()) == 0 {
 		_, err = c.findRoutes(ctx, s, manifest.Requests{Send: others})
 	}

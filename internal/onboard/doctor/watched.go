@@ -5,8 +5,9 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/onboard/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 )
 
@@ -14,11 +15,11 @@ import (
 // that it saw to the evidence of the failed step.
 func (x *examiner) suggestWatchedKeys(ctx context.Context, s *session.Session, wrong *diagnosis.Step) error {
 	keys := map[string][]draft.Key{
-		diagnosis.Committed: {watch.Committed.Key()}, diagnosis.Pending: {watch.Pending.Key()},
-		diagnosis.Understood: {watch.Committed.Key(), watch.EventOrder.Key(), watch.EventID.Key()},
+		diagnosis.Committed: {service.Committed.Key()}, diagnosis.Pending: {service.Pending.Key()},
+		diagnosis.Understood: {service.Committed.Key(), service.EventOrder.Key(), service.EventID.Key()},
 	}[wrong.Name]
 	if wrong.Name == diagnosis.Applied && x.target.Handlers != nil && x.target.State == nil {
-		keys = []draft.Key{watch.Committed.Key(), watch.HandlersKey}
+		keys = []draft.Key{service.Committed.Key(), service.HandlersKey}
 	}
 	if len(keys) == 0 || wrong.Outbox {
 		return nil

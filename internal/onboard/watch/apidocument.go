@@ -11,29 +11,29 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/openapi"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/survey"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/request/openapi"
+	"github.com/outboxtest/outboxtest/internal/onboard/request/survey"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
 // findAPIDocument asks the app for an OpenAPI document at the usual paths, and says why one could not be read.
-func (w *watcher) findAPIDocument(ctx context.Context) (unread error) {
-	ctx, cancel := context.WithTimeout(ctx, eventPatience) // a framework builds the document when it is first asked for
+func (w *Watcher) findAPIDocument(ctx context.Context) (unread error) {
+	ctx, cancel := context.WithTimeout(ctx, EventPatience) // a framework builds the document when it is first asked for
 	defer cancel()
 	// The document may be behind the login.
-	headers := maps.Clone(request.WithSaved(w.found.Place, w.savedValues).Headers)
+	headers := maps.Clone(request.WithSaved(w.Found.Place, w.savedValues).Headers)
 	maps.DeleteFunc(headers, func(name, value string) bool {
 		return !slices.Contains([]string{"authorization", "cookie", "host"}, strings.ToLower(name)) || manifest.SavedNamesIn(value) != nil
 	})
 	for _, path := range openapi.UsualPaths() {
 		r := manifest.Request{HTTP: "GET " + path, Headers: headers}
 		request.KeepHost(&r, "localhost:{{.Port}}")
-		text, _ := w.live.Instances.Get(faults.App.Instance(0)).Download(ctx, r, openapi.MaxBytes+1) // no answer is no document
+		text, _ := w.Live.Instances.Get(faults.App.Instance(0)).Download(ctx, r, openapi.MaxBytes+1) // no answer is no document
 		switch document, err := openapi.Parse(text); {
 		case err == nil:
-			w.found.apiDocument, w.found.APIDocumentPath = document, path
+			w.Found.apiDocument, w.Found.APIDocumentPath = document, path
 			return nil
 		case !errors.Is(err, openapi.ErrNoDocument):
 			unread = fmt.Errorf("%s: %w", path, err)
@@ -42,20 +42,11 @@ func (w *watcher) findAPIDocument(ctx context.Context) (unread error) {
 	return unread
 }
 
-// SurveyOptions say how to find the requests of a service for which the user has given none.
-type SurveyOptions struct {
-	// Document is from the file DocumentName, which may be empty. One that the service serves is newer, unless IsGiven is true.
-	Document     openapi.Document
-	DocumentName string
-	IsGiven      bool
-	APIKey       string
-}
-
 const fixForNoRequest = "record your requests with --record, or give one that places an order with --request"
 
 // surveyRoutes tries the routes of the service's OpenAPI document.
-func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
-	f, app := w.found, w.live.Instances.Get(faults.App.Instance(0))
+func (w *Watcher) surveyRoutes(ctx context.Context) (err error) {
+	f, app := w.Found, w.Live.Instances.Get(faults.App.Instance(0))
 	if f.apiDocument, f.APIDocumentPath = w.Survey.Document, w.Survey.DocumentName; !w.Survey.IsGiven {
 		if unread := w.findAPIDocument(ctx); f.APIDocumentPath == "" {
 			if ctx.Err() != nil { // the service is to start again
@@ -91,8 +82,8 @@ func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
 }
 
 // promote is [survey.Service.Promote].
-func (w *watcher) promote(ctx context.Context, names []string) string {
-	seen, err := w.read(ctx, nil)
+func (w *Watcher) promote(ctx context.Context, names []string) string {
+	seen, err := w.Read(ctx, nil)
 	sql := manifest.Escape(seen.Promotion(names...))
 	if err != nil || sql == "" {
 		return ""
@@ -104,8 +95,8 @@ func (w *watcher) promote(ctx context.Context, names []string) string {
 	return sql
 }
 
-func (w *watcher) tryRoute(ctx context.Context, r manifest.Request) (reply survey.Reply, _ error) {
-	if err := w.live.Instances.UsePlace([]manifest.Request{r}); err != nil {
+func (w *Watcher) tryRoute(ctx context.Context, r manifest.Request) (reply survey.Reply, _ error) {
+	if err := w.Live.Instances.UsePlace([]manifest.Request{r}); err != nil {
 		return survey.Reply{Refusal: "was not asked, because " + err.Error()}, nil //nolint:nilerr // the other routes may still work
 	}
 	order := w.newOrder()
@@ -121,7 +112,7 @@ func (w *watcher) tryRoute(ctx context.Context, r manifest.Request) (reply surve
 		return reply, err
 	}
 	order.Steps[0].IsAcceptedForLater = false // a survey has no time to wait for that
-	seen, hasEvent, err := w.awaitSignOfEvent(ctx, order, quietTime)
+	seen, hasEvent, err := w.awaitSignOfEvent(ctx, order, QuietTime)
 	reply.HasEvent, reply.HasRows = hasEvent, len(seen.Changes) > order.Steps[0].Start
 	return reply, err
 }

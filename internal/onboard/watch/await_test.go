@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 )
 
 func TestTheMessagesOfEarlierOrdersDoNotEndTheWait(t *testing.T) {
@@ -15,11 +15,11 @@ func TestTheMessagesOfEarlierOrdersDoNotEndTheWait(t *testing.T) {
 		quietFor     time.Duration
 		want         bool
 	}{
-		"a message for each row":      {marked, 7, quietTime, true},
-		"three rows are only claimed": {marked, 4, quietTime, false},
-		"some rows have no message":   {marked, 4, usualPollTime, true},
+		"a message for each row":      {marked, 7, QuietTime, true},
+		"three rows are only claimed": {marked, 4, QuietTime, false},
+		"some rows have no message":   {marked, 4, UsualPollTime, true},
 		"the relay is at work":        {marked, 7, 0, false},
-		"no row is marked":            {infer.Keys{}, 7, usualPollTime, false},
+		"no row is marked":            {infer.Keys{}, 7, UsualPollTime, false},
 	} {
 		seen := infer.Seen{Orders: make([]infer.Order, watchedOrderCount), Messages: make([]infer.Message, c.messageCount)}
 		if got := hasSentAllRows(c.keys, seen, c.quietFor); got != c.want {

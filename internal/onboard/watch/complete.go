@@ -1,15 +1,14 @@
 package watch
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
-	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/onboard/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -43,30 +42,18 @@ func Complete(ctx context.Context, s *session.Session, t targets.Target) (_ targ
 
 func observeManifest(ctx context.Context, s *session.Session, t targets.Target) (*Findings, error) {
 	o := Options{Target: t, OrderRule: t.Event.Order, IDRule: t.Event.ID}
-	addStandIns(&o.Target.Manifest)
+	service.AddStandIns(&o.Target.Manifest)
 	return Observe(ctx, s, o)
-}
-
-// addStandIns sets the keys that watching will find, and that a live trial does not use.
-func addStandIns(m *manifest.Manifest) {
-	if m.Committed, m.Handlers = cmp.Or(m.Committed, "SELECT 1"), nil; brokers.Of(m.Broker.Kind).IsAbsent {
-		m.Handlers = &manifest.Handlers{Names: []string{"unknown"}, Applied: "SELECT 1, 1, 1 LIMIT 0"}
-	} else {
-		m.Event.Order, m.Event.ID = cmp.Or(m.Event.Order, "topic"), cmp.Or(m.Event.ID, "key")
-	}
-	manifest.ChangeConsumers(m, func(key string, c *manifest.Consumer) {
-		c.Names, c.Applied, c.Effects, c.EffectsByType = []string{key}, "SELECT 1, 1, 1 LIMIT 0", nil, nil
-	})
 }
 
 // fillIn sets the keys that the manifest lacks, and returns them as a manifest would have them. The rules that the user has
 // written for the events stay as they are.
 func (f *Findings) fillIn(m *manifest.Manifest) (learned []string) {
 	hasEventRules := m.Event.Order != "" && m.Event.ID != ""
-	for _, k := range f.keysOf(m) {
-		isKept := hasEventRules && (k.value == &m.Event.Each || k.value == &m.Event.When)
-		if *k.value == "" && k.found.Value != "" && !isKept {
-			*k.value, learned = k.found.Value, append(learned, string(k.name)+": "+k.found.Value)
+	for _, k := range f.KeysOf(m) {
+		isKept := hasEventRules && (k.Value == &m.Event.Each || k.Value == &m.Event.When)
+		if *k.Value == "" && k.Found.Value != "" && !isKept {
+			*k.Value, learned = k.Found.Value, append(learned, string(k.Name)+": "+k.Found.Value)
 		}
 	}
 	missing := manifest.KeysToLearn(*m)
@@ -76,11 +63,11 @@ func (f *Findings) fillIn(m *manifest.Manifest) (learned []string) {
 			c.Names, c.Events, learned = nil, nil, append(learned, key+".effects: "+effects.Footprint.String())
 		}
 	})
-	if slices.Contains(missing, string(HandlersKey)) {
-		m.Handlers = f.handlers()
-		learned = append(learned, string(HandlersKey)+": "+draft.OneLine(m.Handlers.Effects))
+	if slices.Contains(missing, string(service.HandlersKey)) {
+		m.Handlers = f.HandlersOfManifest()
+		learned = append(learned, string(service.HandlersKey)+": "+draft.OneLine(m.Handlers.Effects))
 	}
-	return append(learned, f.fillInOperations(m, m.Handlers == nil || slices.Contains(missing, string(HandlersKey)))...)
+	return append(learned, f.fillInOperations(m, m.Handlers == nil || slices.Contains(missing, string(service.HandlersKey)))...)
 }
 
 // fillInOperations is [Findings.fillIn] for the operations. The events that were seen are of no use if the user has named the handlers.

@@ -8,16 +8,16 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 )
 
 // awaitConsumers reads until the outlook has no reason left to wait for the consumers and for the rows.
-func (w *watcher) awaitConsumers(ctx context.Context, read func() (infer.Seen, error), lacksEffects func() bool) error {
-	begin := w.live.Elapsed()
+func (w *Watcher) awaitConsumers(ctx context.Context, read func() (infer.Seen, error), lacksEffects func() bool) error {
+	begin := w.Live.Elapsed()
 	w.learning.MaySkip = len(w.Target.Services) == 0 // a side service is not on the clock
-	w.learning.Begin(begin, len(w.consumers())*len(w.traffic.published()))
+	w.learning.Begin(begin, len(w.Consumers())*len(w.traffic.published()))
 	var unsettled map[string]int
-	err := w.await(ctx, outlook.LongestRealWait, func() (_ bool, err error) {
+	err := w.Await(ctx, outlook.LongestRealWait, func() (_ bool, err error) {
 		for hasSkipped := true; hasSkipped; {
 			// The broker comes first, so that the rows have the effect of each message that it has seen settled.
 			var hasUntimedJob bool
@@ -30,42 +30,42 @@ func (w *watcher) awaitConsumers(ctx context.Context, read func() (infer.Seen, e
 			}
 			work := workOfConsumers(seen, unsettled, lacksEffects())
 			work.HasUntimedJob = hasUntimedJob && work.Unsettled > 0
-			w.learning.Observe(w.live.Elapsed(), work)
-			if hasSkipped, err = w.skipForTasks(ctx, work, w.live.Elapsed()-begin); err != nil {
+			w.learning.Observe(w.Live.Elapsed(), work)
+			if hasSkipped, err = w.skipForTasks(ctx, work, w.Live.Elapsed()-begin); err != nil {
 				return false, err
 			}
 		}
-		return len(w.live.ReasonsToLearn(&w.learning)) == 0 || w.lacksDestination(), nil
+		return len(w.Live.ReasonsToLearn(&w.learning)) == 0 || w.lacksDestination(), nil
 	})
 	w.stuckSubscriptions = slices.AppendSeq(w.stuckSubscriptions, maps.Keys(unsettled))
 	return err
 }
 
 // skipForTasks takes the outlook's next step. The polls are measured first, because the steps stretch a short interval.
-func (w *watcher) skipForTasks(ctx context.Context, work outlook.ConsumerWork, waited time.Duration) (bool, error) {
+func (w *Watcher) skipForTasks(ctx context.Context, work outlook.ConsumerWork, waited time.Duration) (bool, error) {
 	step := w.learning.NextSkip()
 	if step == 0 && w.maySkipForTriedConsumer(work, waited) {
-		hasSkipped, err := w.skipOnceIdle(ctx, quietTime)
-		w.found.hasSkippedForEffect = w.found.hasSkippedForEffect || hasSkipped
+		hasSkipped, err := w.skipOnceIdle(ctx, QuietTime)
+		w.Found.HasSkippedForEffect = w.Found.HasSkippedForEffect || hasSkipped
 		return hasSkipped, err
 	}
-	if step == 0 || !w.isPollMeasured && waited < quietTime {
+	if step == 0 || !w.isPollMeasured && waited < QuietTime {
 		return false, nil
 	}
 	w.measurePoll()
 	return w.skipOnceIdle(ctx, step)
 }
 
-func (w *watcher) measurePoll() {
+func (w *Watcher) measurePoll() {
 	if !w.isPollMeasured {
-		w.found.Poll, w.isPollMeasured = diagnosis.SteadyPollInterval(w.live.History()), true
+		w.Found.Poll, w.isPollMeasured = diagnosis.SteadyPollInterval(w.Live.History()), true
 	}
 }
 
 // readUnsettled returns the subscriptions that have work left, without those that an earlier wait has given up.
-func (w *watcher) readUnsettled(ctx context.Context) (countByName map[string]int, hasUntimedJob bool, err error) {
-	if len(w.consumers()) > 0 {
-		countByName, hasUntimedJob, err = w.live.UnsettledMessages(ctx)
+func (w *Watcher) readUnsettled(ctx context.Context) (countByName map[string]int, hasUntimedJob bool, err error) {
+	if len(w.Consumers()) > 0 {
+		countByName, hasUntimedJob, err = w.Live.UnsettledMessages(ctx)
 	}
 	maps.DeleteFunc(countByName, func(name string, count int) bool { return count == 0 || slices.Contains(w.stuckSubscriptions, name) })
 	return countByName, hasUntimedJob, err
@@ -92,11 +92,11 @@ func workOfConsumers(seen infer.Seen, unsettled map[string]int, lacksEffects boo
 	return work
 }
 
-func (w *watcher) lacksEffects() bool { return w.consumerWithoutEffects() != "" }
+func (w *Watcher) lacksEffects() bool { return w.consumerWithoutEffects() != "" }
 
-// readAfterConsumers is [watcher.awaitConsumers] for a caller that has already waited for the relay's rows.
-func (w *watcher) readAfterConsumers(ctx context.Context, read func() (infer.Seen, error), lacksEffects func() bool) error {
-	if len(w.consumers()) > 0 {
+// readAfterConsumers is [Watcher.awaitConsumers] for a caller that has already waited for the relay's rows.
+func (w *Watcher) readAfterConsumers(ctx context.Context, read func() (infer.Seen, error), lacksEffects func() bool) error {
+	if len(w.Consumers()) > 0 {
 		return w.awaitConsumers(ctx, read, lacksEffects)
 	}
 	_, err := read()
@@ -104,10 +104,10 @@ func (w *watcher) readAfterConsumers(ctx context.Context, read func() (infer.See
 }
 
 // readOnceConsumersRest returns what was seen when the consumers have handled their last messages.
-func (w *watcher) readOnceConsumersRest(ctx context.Context, orders []infer.Order) (*infer.Seen, error) {
+func (w *Watcher) readOnceConsumersRest(ctx context.Context, orders []infer.Order) (*infer.Seen, error) {
 	seen := new(infer.Seen)
 	return seen, w.readAfterConsumers(ctx, func() (_ infer.Seen, err error) {
-		*seen, err = w.read(ctx, orders)
+		*seen, err = w.Read(ctx, orders)
 		return *seen, err
 	}, func() bool { return false })
 }

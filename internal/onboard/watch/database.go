@@ -7,19 +7,19 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/host/machine"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
 
-func (w *watcher) databaseKind() databases.Descriptor { return databases.Of(w.Target.Database.Kind) }
+func (w *Watcher) databaseKind() databases.Descriptor { return databases.Of(w.Target.Database.Kind) }
 
-// readTables returns the app's tables by the names that the commit log uses.
-func (w *watcher) readTables(ctx context.Context) (map[string]*infer.Table, error) {
-	return w.readTablesOf(ctx, w.live.DB)
+// ReadTables returns the app's tables by the names that the commit log uses.
+func (w *Watcher) ReadTables(ctx context.Context) (map[string]*infer.Table, error) {
+	return w.readTablesOf(ctx, w.Live.DB)
 }
 
-func (w *watcher) readTablesOf(ctx context.Context, db database.Database) (map[string]*infer.Table, error) {
+func (w *Watcher) readTablesOf(ctx context.Context, db database.Database) (map[string]*infer.Table, error) {
 	list, err := db.Tables(ctx)
 	if err != nil {
 		return nil, err
@@ -28,7 +28,7 @@ func (w *watcher) readTablesOf(ctx context.Context, db database.Database) (map[s
 	for _, t := range list {
 		if tables[t.RootSQLName] == nil {
 			root := t.Definition()
-			root.Dialect, root.IsPolled = w.databaseKind().Dialect, db.Owner() == "" && w.traffic.hasPolled(w.live.Publisher, t.RootName)
+			root.Dialect, root.IsPolled = w.databaseKind().Dialect, db.Owner() == "" && w.traffic.hasPolled(w.Live.Publisher, t.RootName)
 			tables[t.RootSQLName] = root
 		}
 		tables[t.SQLName] = tables[t.RootSQLName]
@@ -36,8 +36,8 @@ func (w *watcher) readTablesOf(ctx context.Context, db database.Database) (map[s
 	return tables, nil
 }
 
-// read returns all that the service has committed and published so far.
-func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, error) {
+// Read returns all that the service has committed and published so far.
+func (w *Watcher) Read(ctx context.Context, orders []infer.Order) (infer.Seen, error) {
 	seen := infer.Seen{Orders: orders, OrderRule: w.OrderRule, IDRule: w.IDRule, MayBeCache: w.MayBeCache && !w.traffic.hasDelivery(), Type: infer.Key{Value: w.Target.Event.Type}, StepTables: w.stepTables, HasTriedOnFirstOrder: w.sentBeforeOrders > 0}
 	if w.Target.Handlers != nil {
 		seen.CallTimes = w.callTimes
@@ -56,12 +56,12 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 			seen.Publishes = append(seen.Publishes, infer.Publish{Message: p.Message, By: p.role, At: p.at})
 		}
 	}
-	commits, err := database.AllCommits(ctx, w.live.DB)
+	commits, err := database.AllCommits(ctx, w.Live.DB)
 	if err != nil {
 		return seen, err
 	}
-	origins, changesByOwner := w.live.OriginsOf(commits), map[string][]infer.Change{}
-	for _, db := range w.live.DB.All() {
+	origins, changesByOwner := w.Live.OriginsOf(commits), map[string][]infer.Change{}
+	for _, db := range w.Live.DB.All() {
 		tables, err := w.readTablesOf(ctx, db)
 		if err != nil {
 			return seen, err
@@ -111,7 +111,18 @@ func changesOf(commit database.Commit, tables map[string]*infer.Table, origin ou
 }
 
 // endLeases lets time pass in the database, so that a claim of the killed publisher does not delay the duplicate.
-func (w *watcher) endLeases(ctx context.Context) error {
-	_, err := w.live.DB.MoveTimeBack(ctx, database.TimeShift{By: 10 * time.Minute, Skip: func(table string) bool { return !w.traffic.hasPolled(w.live.Publisher, table) }})
+func (w *Watcher) endLeases(ctx context.Context) error {
+	_, err := w.Live.DB.MoveTimeBack(ctx, database.TimeShift{By: 10 * time.Minute, Skip: func(table string) bool { return !w.traffic.hasPolled(w.Live.Publisher, table) }})
 	return err
+}
+
+// LacksTableOrDatabase reports whether a statement has missed a table, or the app has not logged in yet.
+func (w *Watcher) LacksTableOrDatabase() (lacks bool) {
+	w.traffic.withLock(func() { lacks = w.traffic.missingTableError != "" || !w.traffic.hasAppLoggedIn })
+	return lacks
+}
+
+// ForgetMissingTable is for the end of a start, in which a migration may ask for a table before it creates it.
+func (w *Watcher) ForgetMissingTable() {
+	w.traffic.withLock(func() { w.traffic.missingTableError = "" })
 }

@@ -7,8 +7,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -30,7 +31,7 @@ type operation struct {
 	// changes is the value of that key.
 	changes string
 	// given is zero for place, and for an operation of a manifest.
-	given GivenRequest
+	given service.GivenRequest
 	// sample has the answers to the requests for one order.
 	sample []exchange
 	// addsRowToOrders means that the table of the orders got another row with the order's name, as an event store does.
@@ -52,7 +53,7 @@ func (o *operation) chain() []*operation {
 
 // explorer tries the user's later requests on orders in the states that the earlier ones lead to.
 type explorer struct {
-	*watcher
+	*Watcher
 	// watched are the orders from which the other keys were inferred. Nothing more is sent for them.
 	watched   []infer.Order
 	timelines []*infer.Timeline
@@ -69,16 +70,16 @@ type explorer struct {
 }
 
 // exploreOperations finds out after which operation each later request works, and what shows its commit.
-func (w *watcher) exploreOperations(ctx context.Context, watched infer.Seen) (*explorer, error) {
+func (w *Watcher) exploreOperations(ctx context.Context, watched infer.Seen) (*explorer, error) {
 	w.OnProgress(fmt.Sprintf("trying the other requests (%d) on new orders, to see what each commits and publishes", len(w.laterRequests)+len(w.Target.OperationNames())))
 	w.traffic.withLock(func() { w.traffic.arePollsKnown = true })
 	if len(w.place) > 0 {
-		*w.place[len(w.place)-1] = w.found.Place
+		*w.place[len(w.place)-1] = w.Found.Place
 	}
-	x := &explorer{watcher: w, watched: watched.Orders, firstMessage: len(watched.Messages), operations: []*operation{{name: manifest.OperationPlace, requests: w.place}}}
+	x := &explorer{Watcher: w, watched: watched.Orders, firstMessage: len(watched.Messages), operations: []*operation{{name: manifest.OperationPlace, requests: w.place}}}
 	for _, o := range watched.Orders {
 		step := infer.Step{Operation: manifest.OperationPlace, Answered: len(watched.Changes)}
-		x.timelines = append(x.timelines, &infer.Timeline{Order: o, ID: infer.Find(w.found.Place.ID, o.Answer), Steps: []infer.Step{step}})
+		x.timelines = append(x.timelines, &infer.Timeline{Order: o, ID: infer.Find(w.Found.Place.ID, o.Answer), Steps: []infer.Step{step}})
 	}
 	countEvents, err := x.eventCounter(ctx)
 	if err != nil {
@@ -99,7 +100,7 @@ func (w *watcher) exploreOperations(ctx context.Context, watched infer.Seen) (*e
 			return nil, err
 		}
 		if whyNot != "" && x.needsHeldEvents { // no events are held back for a route
-			w.found.Operations.leaveOut(given.Request, whyNot)
+			w.Found.Operations.LeaveOut(given.Request, whyNot)
 		} else if whyNot != "" {
 			x.addLeftover(given, whyNot)
 		}
@@ -140,11 +141,11 @@ func (e *earlierRefusal) Error() string {
 }
 
 func (x *explorer) study(ctx context.Context) (*infer.Study, error) {
-	seen, err := x.read(ctx, x.watched)
+	seen, err := x.Read(ctx, x.watched)
 	if err != nil {
 		return nil, err
 	}
-	study, ok := seen.Study(x.found.Place.ID != "", x.timelines)
+	study, ok := seen.Study(x.Found.Place.ID != "", x.timelines)
 	if !ok {
 		return nil, x.errNoRow()
 	}
@@ -152,7 +153,7 @@ func (x *explorer) study(ctx context.Context) (*infer.Study, error) {
 }
 
 // explore adds the nth later request to the operations, or says why it cannot be one.
-func (x *explorer) explore(ctx context.Context, given GivenRequest, n int) (whyNot string, _ error) {
+func (x *explorer) explore(ctx context.Context, given service.GivenRequest, n int) (whyNot string, _ error) {
 	place := x.operations[0]
 	if err := x.prepareOrders(ctx, place, 1); err != nil { // its answers have the values of the variables
 		return "", err
@@ -217,7 +218,7 @@ func (x *explorer) tryAsCreator(ctx context.Context, o *operation) (whyNot strin
 	var firstRefusal *target.TargetError
 	for _, fresh := range combinations(fields[:min(len(fields), maxTriedFields)]) {
 		*o.last() = request.WithFresh(typed, slices.Concat(always, fresh)...)
-		if x.found.Place.ID == "" && !request.NamesOrder(*o.last()) {
+		if x.Found.Place.ID == "" && !request.NamesOrder(*o.last()) {
 			continue
 		}
 		orders, refusal, err := x.createOrders(ctx, o, sampleCount)
@@ -235,7 +236,7 @@ func (x *explorer) tryAsCreator(ctx context.Context, o *operation) (whyNot strin
 		if len(study.AddedOrders(&orders[0].Timeline)) == 0 {
 			return "it added no row to the table of the orders", nil
 		}
-		if x.found.Place.ID != "" {
+		if x.Found.Place.ID != "" {
 			o.last().ID = study.IDRule(&orders[0].Timeline)
 			for _, order := range orders {
 				order.ID = infer.Find(o.last().ID, order.Answer)
@@ -244,7 +245,7 @@ func (x *explorer) tryAsCreator(ctx context.Context, o *operation) (whyNot strin
 				return "", err
 			}
 		}
-		if study.HasRow(&orders[0].Timeline) && study.HasRow(&orders[1].Timeline) && (x.found.Place.ID == "" || orders[0].ID != orders[1].ID) {
+		if study.HasRow(&orders[0].Timeline) && study.HasRow(&orders[1].Timeline) && (x.Found.Place.ID == "" || orders[0].ID != orders[1].ID) {
 			setOperation(orders, o.name)
 			o.orders, o.sample, x.operations = orders, orders[0].exchanges, append(x.operations, o)
 			return "", x.settle(ctx, orders)

@@ -10,14 +10,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// severalRequests is the part of a [watcher] that only [Options.Requests] need.
+// severalRequests is the part of a [Watcher] that only [Options.Requests] need.
 type severalRequests struct {
 	// place has the requests that create an order, and movedToSetup those before them that work only once.
 	place, movedToSetup []*manifest.Request
@@ -27,8 +28,8 @@ type severalRequests struct {
 	freshFields []request.Field
 	// stepTables is [infer.Seen.StepTables].
 	stepTables []string
-	// laterRequests come after place. The first sentBeforeOrders of them have been sent once by [watcher.checkForEvent].
-	laterRequests    []GivenRequest
+	// laterRequests come after place. The first sentBeforeOrders of them have been sent once by [Watcher.checkForEvent].
+	laterRequests    []service.GivenRequest
 	sentBeforeOrders int
 	// kept are the operations that go into the manifest, without place.
 	kept []*operation
@@ -42,19 +43,19 @@ type trackedOrder struct {
 	exchanges []exchange
 }
 
-func (w *watcher) newOrder() *trackedOrder {
+func (w *Watcher) newOrder() *trackedOrder {
 	w.orderCount++
 	return &trackedOrder{Timeline: infer.Timeline{Order: infer.Order{Token: "o" + strconv.Itoa(w.orderCount)}}}
 }
 
 // send sends the requests as one step of the order, and stops at a refusal.
-func (w *watcher) send(ctx context.Context, o *trackedOrder, requests []*manifest.Request) (refusal *target.TargetError, _ error) {
+func (w *Watcher) send(ctx context.Context, o *trackedOrder, requests []*manifest.Request) (refusal *target.TargetError, _ error) {
 	return w.addStep(ctx, o, func() (a target.Answer, _ error) {
 		exchanges := slices.Clone(o.exchanges)
 		for _, r := range requests {
 			plain := request.WithSaved(*r, valuesOf(slices.Concat(w.setupExchanges, exchanges)))
 			plain.Save, plain.ID = nil, ""
-			if err := w.live.Instances.UsePlace([]manifest.Request{plain}); err != nil {
+			if err := w.Live.Instances.UsePlace([]manifest.Request{plain}); err != nil {
 				return a, err
 			}
 			if a = acceptRedirect(r, w.call(ctx, o.Token, manifest.OperationPlace)); a.Outcome != properties.OK {
@@ -69,8 +70,8 @@ func (w *watcher) send(ctx context.Context, o *trackedOrder, requests []*manifes
 }
 
 // addStep notes which changes and messages came before a call and before its answer. The step belongs to no operation yet.
-func (w *watcher) addStep(ctx context.Context, o *trackedOrder, call func() (target.Answer, error)) (refusal *target.TargetError, _ error) {
-	before, err := w.read(ctx, nil)
+func (w *Watcher) addStep(ctx context.Context, o *trackedOrder, call func() (target.Answer, error)) (refusal *target.TargetError, _ error) {
+	before, err := w.Read(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -78,18 +79,18 @@ func (w *watcher) addStep(ctx context.Context, o *trackedOrder, call func() (tar
 	if err != nil {
 		return nil, err
 	}
-	after, err := w.read(ctx, nil)
+	after, err := w.Read(ctx, nil)
 	if a.Outcome != properties.OK {
 		refusal = a.TargetError
 	} else if len(o.Steps) == 0 {
 		o.Answer = messageOf(a)
 	}
 	o.Steps = append(o.Steps, infer.Step{Start: len(before.Changes), Answered: len(after.Changes), FirstMessage: len(before.Messages), FirstFurtherMessage: len(before.FurtherMessages), IsAcceptedForLater: a.Response.Status == http.StatusAccepted})
-	return refusal, cmp.Or(err, ctx.Err(), w.live.Err())
+	return refusal, cmp.Or(err, ctx.Err(), w.Live.Err())
 }
 
 // sendGiven binds the variables of the requests to the order's earlier answers, and sends the requests.
-func (w *watcher) sendGiven(ctx context.Context, o *trackedOrder, requests []*manifest.Request) (refusal *target.TargetError, _ error) {
+func (w *Watcher) sendGiven(ctx context.Context, o *trackedOrder, requests []*manifest.Request) (refusal *target.TargetError, _ error) {
 	own := make([]exchange, len(requests))
 	for i, r := range requests {
 		if refusal = w.bindVariables(r, slices.Concat(o.exchanges, own[:i])); refusal != nil {
@@ -100,8 +101,8 @@ func (w *watcher) sendGiven(ctx context.Context, o *trackedOrder, requests []*ma
 	return w.send(ctx, o, requests)
 }
 
-// sendFirstOrder sends the requests of app.place as they were typed. The later ones are left for [watcher.exploreOperations].
-func (w *watcher) sendFirstOrder(ctx context.Context) error {
+// sendFirstOrder sends the requests of app.place as they were typed. The later ones are left for [Watcher.exploreOperations].
+func (w *Watcher) sendFirstOrder(ctx context.Context) error {
 	order, place := w.newOrder(), cloneRequests(w.Target.App.Place)
 	last := len(place) - 1
 	var steps []infer.Step
@@ -110,11 +111,11 @@ func (w *watcher) sendFirstOrder(ctx context.Context) error {
 		if err != nil || refusal != nil {
 			return cmp.Or[error](err, refusal)
 		}
-		if steps = append(steps, order.Steps[len(order.Steps)-1]); i == last { // [watcher.findRequest] chooses its new values
+		if steps = append(steps, order.Steps[len(order.Steps)-1]); i == last { // [Watcher.findRequest] chooses its new values
 			r.HTTP, r.Body, r.Run, r.Headers = typed.HTTP, typed.Body, typed.Run, typed.Headers
 		}
 	}
-	seen, hasEvent, err := w.awaitSignOfEvent(ctx, order, 3*quietTime)
+	seen, hasEvent, err := w.awaitSignOfEvent(ctx, order, 3*QuietTime)
 	if err != nil {
 		return err
 	}
@@ -128,13 +129,13 @@ func (w *watcher) sendFirstOrder(ctx context.Context) error {
 }
 
 // awaitSignOfEvent looks at the order's last step.
-func (w *watcher) awaitSignOfEvent(ctx context.Context, o *trackedOrder, patience time.Duration) (seen infer.Seen, hasEvent bool, err error) {
+func (w *Watcher) awaitSignOfEvent(ctx context.Context, o *trackedOrder, patience time.Duration) (seen infer.Seen, hasEvent bool, err error) {
 	last := len(o.Steps) - 1
 	if o.Steps[last].IsAcceptedForLater {
 		patience = commitPatience
 	}
 	err = w.awaitOnClock(ctx, patience, func() (_ bool, err error) {
-		seen, err = w.read(ctx, nil)
+		seen, err = w.Read(ctx, nil)
 		hasEvent = err == nil && seen.HasEvent(o.Steps, last)
 		return hasEvent, err
 	})
@@ -143,14 +144,14 @@ func (w *watcher) awaitSignOfEvent(ctx context.Context, o *trackedOrder, patienc
 
 // checkForEvent saves the long wait for the event of a login or a cart. If a later request shows its event at once, a slow relay
 // does not explain why the first one has shown none.
-func (w *watcher) checkForEvent(ctx context.Context, order *trackedOrder) error {
+func (w *Watcher) checkForEvent(ctx context.Context, order *trackedOrder) error {
 	const maxSent = 4
 	for _, g := range w.laterRequests[:min(len(w.laterRequests), maxSent)] {
 		w.sentBeforeOrders++
 		refusal, err := w.sendGiven(ctx, order, []*manifest.Request{&g.Request})
 		hasEvent := false
 		if refusal == nil && err == nil {
-			_, hasEvent, err = w.awaitSignOfEvent(ctx, order, quietTime)
+			_, hasEvent, err = w.awaitSignOfEvent(ctx, order, QuietTime)
 		}
 		if hasEvent || err != nil {
 			return cmp.Or[error](err, &target.TargetError{Stage: target.StageOrder, What: w.place[len(w.place)-1].Name() + " has no event"})
@@ -161,7 +162,7 @@ func (w *watcher) checkForEvent(ctx context.Context, order *trackedOrder) error 
 
 // moveSingleStepsToSetup sends the steps before the order's own request a second time. One that the service refuses now,
 // such as a registration, cannot be repeated for each order. It becomes setup, and so do the steps before it.
-func (w *watcher) moveSingleStepsToSetup(ctx context.Context, firstTime []exchange) error {
+func (w *Watcher) moveSingleStepsToSetup(ctx context.Context, firstTime []exchange) error {
 	order := w.newOrder()
 	for len(order.exchanges) < len(firstTime) {
 		next := len(order.exchanges)
@@ -179,9 +180,9 @@ func (w *watcher) moveSingleStepsToSetup(ctx context.Context, firstTime []exchan
 }
 
 // preferRepeatedFields puts the fields first whose values the later requests repeat to name the order.
-func (w *watcher) preferRepeatedFields(typed manifest.Request, fields []request.Field) []request.Field {
+func (w *Watcher) preferRepeatedFields(typed manifest.Request, fields []request.Field) []request.Field {
 	isRepeated := func(f request.Field) bool {
-		return slices.ContainsFunc(w.laterRequests, func(g GivenRequest) bool {
+		return slices.ContainsFunc(w.laterRequests, func(g service.GivenRequest) bool {
 			usesAnswer := slices.ContainsFunc(request.SavedNames(g.Request), request.IsIDName)
 			return !usesAnswer && request.IsRepeatedAsName(typed, f, g.Request)
 		})

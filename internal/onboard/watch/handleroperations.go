@@ -3,7 +3,7 @@ package watch
 import (
 	"context"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 )
 
 // This file learns the operations of a service without a broker. The handlers' effects stand for the events.
@@ -12,9 +12,9 @@ import (
 func (x *explorer) eventCounter(ctx context.Context) (func(*infer.Timeline) int, error) {
 	study, err := x.study(ctx)
 	if err != nil || x.Target.Handlers == nil {
-		return func(t *infer.Timeline) int { return study.CountMessages(t, x.found.Each.Value) }, err
+		return func(t *infer.Timeline) int { return study.CountMessages(t, x.Found.Each.Value) }, err
 	}
-	isDone := study.HasEffectsOfPlace(x.found.Handlers.Footprint)
+	isDone := study.HasEffectsOfPlace(x.Found.Handlers.Footprint)
 	return func(t *infer.Timeline) int {
 		if isDone(t) {
 			return 1
@@ -23,8 +23,8 @@ func (x *explorer) eventCounter(ctx context.Context) (func(*infer.Timeline) int,
 	}, nil
 }
 
-// watchOperationsOfHandlers is [watcher.watchOperations] for a service without a broker.
-func (w *watcher) watchOperationsOfHandlers(ctx context.Context, ofPlace infer.Seen) error {
+// watchOperationsOfHandlers is [Watcher.watchOperations] for a service without a broker.
+func (w *Watcher) watchOperationsOfHandlers(ctx context.Context, ofPlace infer.Seen) error {
 	if !w.hasOperations() {
 		return nil
 	}
@@ -39,10 +39,10 @@ func (w *watcher) watchOperationsOfHandlers(ctx context.Context, ofPlace infer.S
 	learned := study.Handlers().Footprint
 	for _, o := range x.operations[1:] {
 		if len(learned[o.name]) > 0 {
-			w.found.Handlers.Footprint[o.name] = learned[o.name]
+			w.Found.Handlers.Footprint[o.name] = learned[o.name]
 		}
 	}
-	_, namesByOperation := infer.NameHandlers(w.found.Handlers.Footprint)
+	_, namesByOperation := infer.NameHandlers(w.Found.Handlers.Footprint)
 	for _, o := range x.operations {
 		switch o.events.Types = namesByOperation[o.name]; {
 		case len(o.events.Types) > 0:

@@ -2,12 +2,12 @@ package watch
 
 import (
 	"cmp"
-	"context"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history/route"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -15,19 +15,19 @@ import (
 
 // This file makes routes of the typed requests that are no operations of the order.
 
-// leftover is such a request, with the reason.
-type leftover struct {
-	GivenRequest
-	why string
+// Leftover is such a request, with the reason.
+type Leftover struct {
+	service.GivenRequest
+	Why string
 	// needsEarlier means that it has a value of an earlier request, or of its answer.
 	needsEarlier bool
 }
 
-func (x *explorer) addLeftover(g GivenRequest, why string) {
+func (x *explorer) addLeftover(g service.GivenRequest, why string) {
 	namesOrder := request.NamesOrder(request.WithRepeats(g.Request, x.typedPlace, x.freshFields))
 	ofSetup := valuesOf(x.setupExchanges)
 	usesAnswer := slices.ContainsFunc(request.SavedNames(g.Request), func(name string) bool { return ofSetup[name] == "" })
-	x.found.Operations.leftovers = append(x.found.Operations.leftovers, leftover{g, why, namesOrder || usesAnswer})
+	x.Found.Operations.Leftovers = append(x.Found.Operations.Leftovers, Leftover{g, why, namesOrder || usesAnswer})
 }
 
 // dropUnreadable makes a leftover of each operation whose events name the order in another way, and of those that need it.
@@ -43,59 +43,42 @@ func (x *explorer) dropUnreadable(events infer.Events) {
 	})
 }
 
-func isNeededFor(leftovers []leftover, g GivenRequest) bool {
-	return slices.ContainsFunc(leftovers, func(l leftover) bool { return l.number == g.number || l.needsEarlier && g.number < l.number })
+// IsNeededFor reports whether a request is one of the leftovers, or one that they need.
+func IsNeededFor(leftovers []Leftover, g service.GivenRequest) bool {
+	return slices.ContainsFunc(leftovers, func(l Leftover) bool { return l.Number == g.Number || l.needsEarlier && g.Number < l.Number })
 }
 
 // callsInRequest needs a call for each request, because a relay inside the app may send during one by chance.
-func (w *watcher) callsInRequest() bool {
+func (w *Watcher) callsInRequest() bool {
 	calls := lists.Keep(w.traffic.ownCalls, func(name string) bool {
 		return brokers.Of(cmp.Or(w.Target.Destinations[name].Kind, w.Target.Broker.Kind)).CallsConsumer
 	})
 	return len(calls) > 0 && len(calls) >= min(len(w.traffic.requests), sampleCount)
 }
 
-// addOrderAsLeftover makes a route of the order's own request too, if a retry of it could do harm. Only a route is sent again.
-func (in *Init) addOrderAsLeftover(f *Findings, typed []GivenRequest) {
-	if count := len(in.Draft.Manifest.App.Place); count > 0 && count <= len(typed) {
-		if order := typed[count-1]; f.callsInRequest || route.KeyOf(order.Request).Kind != "" {
-			f.Operations.leftovers = append(f.Operations.leftovers, leftover{order, "its request does not work by itself, so it is not sent again", true})
-		}
-	}
-}
-
-// tryLeftovers sends them in a new start, because the search for operations has used up their values.
-func (in *Init) tryLeftovers(ctx context.Context, start starter, f *Findings) error {
+// TakeLeftovers makes routes of those that have worked in another start, which has sent the given requests.
+func (f *Findings) TakeLeftovers(given []service.GivenRequest, tried *Findings) {
 	operations := &f.Operations
-	if f.Failure != nil || in.destination().IsAbsent { // a route owes messages
-		return nil
+	hasWorked := func(l Leftover) bool {
+		return slices.ContainsFunc(tried.Sent.accepted, func(s sentRequest) bool { return s.hasRows && given[s.index].Number == l.Number })
 	}
-	typed, _ := in.requestsToApp()
-	if in.addOrderAsLeftover(f, typed); len(operations.leftovers) == 0 {
-		return nil
-	}
-	t, err := in.Target()
-	if err != nil {
-		return err
-	}
-	o := in.optionsFor(t)
-	given := lists.Keep(typed, func(g GivenRequest) bool { return isNeededFor(operations.leftovers, g) })
-	o.list, o.KeepsSchema, o.ShouldStop = requestsOf(given), false, nil
-	tried, err := start(ctx, o)
-	if err != nil || tried.Failure != nil {
-		return err
-	}
-	hasWorked := func(l leftover) bool {
-		return slices.ContainsFunc(tried.sent.accepted, func(s sentRequest) bool { return s.hasRows && given[s.index].number == l.number })
-	}
-	worked := lists.Keep(operations.leftovers, hasWorked)
-	operations.leftovers = slices.DeleteFunc(operations.leftovers, hasWorked)
-	tried.sent.accepted = lists.Keep(tried.sent.accepted, func(s sentRequest) bool { return isNeededFor(worked, given[s.index]) })
-	operations.Others = tried.sent.requests()
+	worked := lists.Keep(operations.Leftovers, hasWorked)
+	operations.Leftovers = slices.DeleteFunc(operations.Leftovers, hasWorked)
+	tried.Sent.accepted = lists.Keep(tried.Sent.accepted, func(s sentRequest) bool { return IsNeededFor(worked, given[s.index]) })
+	operations.Others = tried.Sent.Requests()
 	for i, step := range tried.Setup {
 		for name, rule := range step.Save {
 			exchange{request: &f.Setup[i].Request}.save(name, rule)
 		}
 	}
-	return nil
+}
+
+// AddOrderAsLeftover makes a route of the order's own request too, if a retry of it could do harm. Only a route is sent again.
+// The first placeCount of the typed requests place the order.
+func (f *Findings) AddOrderAsLeftover(typed []service.GivenRequest, placeCount int) {
+	if placeCount > 0 && placeCount <= len(typed) {
+		if order := typed[placeCount-1]; f.callsInRequest || route.KeyOf(order.Request).Kind != "" {
+			f.Operations.Leftovers = append(f.Operations.Leftovers, Leftover{order, "its request does not work by itself, so it is not sent again", true})
+		}
+	}
 }

@@ -12,14 +12,14 @@ import (
 
 // This file watches the operations that a manifest lists. Their requests and their order are known, so nothing is tried out.
 
-func (w *watcher) areListed() bool { return len(w.Target.OperationNames()) > 0 }
+func (w *Watcher) areListed() bool { return len(w.Target.OperationNames()) > 0 }
 
-func (w *watcher) hasOperations() bool { return len(w.laterRequests) > 0 || w.areListed() }
+func (w *Watcher) hasOperations() bool { return len(w.laterRequests) > 0 || w.areListed() }
 
 // watchListed calls each operation of the manifest on orders that are ready for it.
 func (x *explorer) watchListed(ctx context.Context) error {
 	m, place := x.Target.Manifest, x.operations[0]
-	place.requests = cloneRequests([]manifest.Request{x.found.Place})
+	place.requests = cloneRequests([]manifest.Request{x.Found.Place})
 	byName, names := map[string]*operation{"": place, manifest.OperationPlace: place}, m.OperationNames()
 	slices.SortStableFunc(names, func(a, b string) int { return len(m.StepsBefore(a)) - len(m.StepsBefore(b)) })
 	for _, name := range names {
@@ -39,7 +39,7 @@ func (x *explorer) watchListed(ctx context.Context) error {
 	return x.chooseChanges(ctx)
 }
 
-// sendOperation is [watcher.send] for an operation, which the trial knows by its name if the manifest lists it.
+// sendOperation is [Watcher.send] for an operation, which the trial knows by its name if the manifest lists it.
 func (x *explorer) sendOperation(ctx context.Context, order *trackedOrder, o *operation) (*target.TargetError, error) {
 	if !x.areListed() {
 		return x.send(ctx, order, o.requests)
@@ -48,6 +48,6 @@ func (x *explorer) sendOperation(ctx context.Context, order *trackedOrder, o *op
 	if err != nil {
 		return nil, err
 	}
-	x.live.Instances.UseRowID(order.Token, study.RowID(&order.Timeline))
+	x.Live.Instances.UseRowID(order.Token, study.RowID(&order.Timeline))
 	return x.addStep(ctx, order, func() (target.Answer, error) { return x.call(ctx, order.Token, o.name), nil })
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -18,47 +18,47 @@ import (
 )
 
 // lacksRelay reports whether no process seems to work on the outbox. The app may still publish other messages.
-func (w *watcher) lacksRelay(seen infer.Seen) bool {
-	hasPublishedRows := len(seen.RelayMessages) > 0 || w.found.Pending.Value != ""
-	return !hasPublishedRows && !w.traffic.isAnyTablePolled(w.live.Publisher, seen)
+func (w *Watcher) lacksRelay(seen infer.Seen) bool {
+	hasPublishedRows := len(seen.RelayMessages) > 0 || w.Found.Pending.Value != ""
+	return !hasPublishedRows && !w.traffic.isAnyTablePolled(w.Live.Publisher, seen)
 }
 
-func (w *watcher) explainMissingEvents(seen infer.Seen) {
+func (w *Watcher) explainMissingEvents(seen infer.Seen) {
 	const fixRelay = "if another process publishes the events, give its command with --relay"
-	w.found.IsUnpolled, w.found.LikelyTopics = w.lacksRelay(seen), w.likelyTopics(seen)
+	w.Found.IsUnpolled, w.Found.LikelyTopics = w.lacksRelay(seen), w.likelyTopics(seen)
 	if len(seen.Messages) > 0 {
 		last := seen.Messages[len(seen.Messages)-1]
-		w.found.Failure = &diagnosis.Failure{Step: diagnosis.Understood, What: strings.TrimSuffix(w.found.Order.Why, "."),
+		w.Found.Failure = &diagnosis.Failure{Step: diagnosis.Understood, What: strings.TrimSuffix(w.Found.Order.Why, "."),
 			Fix:      adviceForUnreadBody(w.Target.Event.Format, last.Body),
 			Evidence: []string{fmt.Sprintf("the last message went to %q, and begins with %.200q", last.Topic, last.Body)}}
-		if w.found.IsUnpolled {
-			w.found.Failure.Fix = fixRelay + "; otherwise " + w.found.Failure.Fix
+		if w.Found.IsUnpolled {
+			w.Found.Failure.Fix = fixRelay + "; otherwise " + w.Found.Failure.Fix
 		}
 		return
 	}
-	publisher := w.live.Instances.Get(w.live.Publisher.Instance(0))
-	what, fix := fmt.Sprintf("published no message within %v of the orders", w.found.Delay.Round(time.Second)), "look for the reason in its log"
+	publisher := w.Live.Instances.Get(w.Live.Publisher.Instance(0))
+	what, fix := fmt.Sprintf("published no message within %v of the orders", w.Found.Delay.Round(time.Second)), "look for the reason in its log"
 	if w.Target.Handlers != nil {
 		what, fix = "committed no effect for each order after the order's commit", "look for a handler's error in its log, or write handlers by hand"
 	}
-	if w.found.IsUnpolled {
+	if w.Found.IsUnpolled {
 		what, fix = what+", and polled no table", fixRelay
-	} else if w.Target.Handlers == nil && w.found.Pending.Value != "" && w.Target.Isolate {
+	} else if w.Target.Handlers == nil && w.Found.Pending.Value != "" && w.Target.Isolate {
 		what, fix = what+", although it has finished with their rows in the outbox", "look in its log for a failed publish; if it only logs its events, choose a real publisher with --env"
 	} else if w.Target.Handlers == nil && !publisher.IsConnected(faults.Broker) {
 		what, fix = what+", and has no connection to the broker", "check --broker-kind, and give it the broker's address with --env 'NAME={{.Broker.URL}}'"
 	}
-	if w.traffic.destinations.Uses().MayMissUnnamedTopic(w.live.Publisher) {
+	if w.traffic.destinations.Uses().MayMissUnnamedTopic(w.Live.Publisher) {
 		fix = "it asked for the list of topics, so if it expects its topic to exist, name that topic with --topic; otherwise " + fix
 	}
-	if w.found.Handlers.AreOfRequests {
+	if w.Found.Handlers.AreOfRequests {
 		fix += "; if the later commits of a request are its handlers, give --broker-kind none"
 	}
-	err := publisher.NewError(trial.StageLog, what, cmp.Or(diagnosis.AdviceForFailedHandshake(w.live.History(), w.live.Publisher), fix))
-	if w.hasRefusedGuess && w.live.Publisher == faults.App {
+	err := publisher.NewError(trial.StageLog, what, cmp.Or(diagnosis.AdviceForFailedHandshake(w.Live.History(), w.Live.Publisher), fix))
+	if w.hasRefusedGuess && w.Live.Publisher == faults.App {
 		err.Cause = "" // the last error in the log may be about that request
 	}
-	w.found.Failure, w.found.refusedTLS = new(symptom.Failure(err, nil)), isolate.RefusedTLSAddrs(err.Attempts)
+	w.Found.Failure, w.Found.RefusedTLS = new(symptom.Failure(err, nil)), isolate.RefusedTLSAddrs(err.Attempts)
 }
 
 // adviceForUnreadBody returns the fix for a message in which no field names the order.
@@ -71,8 +71,8 @@ func adviceForUnreadBody(format targets.Format, body []byte) string {
 
 // likelyTopics returns the topics to create for a publisher that may miss one without naming it. These are the topics in
 // its rows, or else those in its settings.
-func (w *watcher) likelyTopics(seen infer.Seen) (topics []string) {
-	if !w.MayAddTopics || !w.traffic.destinations.Uses().MayMissUnnamedTopic(w.live.Publisher) {
+func (w *Watcher) likelyTopics(seen infer.Seen) (topics []string) {
+	if !w.MayAddTopics || !w.traffic.destinations.Uses().MayMissUnnamedTopic(w.Live.Publisher) {
 		return nil
 	}
 	for _, c := range seen.Changes {
@@ -88,4 +88,13 @@ func (w *watcher) likelyTopics(seen infer.Seen) (topics []string) {
 	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(topics))), func(topic string) bool {
 		return brokers.Of(w.Target.Broker.Kind).CheckTopic(topic) != nil || slices.Contains(w.Target.Broker.Topics, topic)
 	})
+}
+
+// waitsForTLS reports whether the publisher has sent no event, and the next start would offer it TLS.
+func (w *Watcher) waitsForTLS() bool {
+	if w.Target.TLS || w.DestinationsInTLS == nil || w.Found.OrdersWithEvent > 0 {
+		return false
+	}
+	refused := w.Live.Instances.RefusedTLSByRole()[w.Live.Publisher]
+	return len(w.DestinationsInTLS(refused, w.Live.Instances.Attempts())) > 0 || diagnosis.FindTLSSigns(w.Live.History()).HasAsked
 }

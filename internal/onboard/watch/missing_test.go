@@ -5,9 +5,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
-	"github.com/outboxtest/outboxtest/internal/host/isolate"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -24,16 +22,6 @@ func TestPollsThatAlwaysFindRowsCount(t *testing.T) {
 		}
 		if got := tr.isAnyTablePolled(faults.App, seen); got != c.want {
 			t.Errorf("%+v: got %v", c, got)
-		}
-	}
-}
-
-func TestARefusedTLSHandshakeIsNamedUnlessABrokerIsUsed(t *testing.T) {
-	for want, attempts := range map[bool][]isolate.Attempt{true: nil, false: {{Protocol: "nats", LedTo: isolate.LedToBroker}}} {
-		f := &Findings{Failure: &diagnosis.Failure{}, Attempts: attempts, refusedTLS: []string{"hooks:443"}}
-		preparedInit(t, true, nil).explainRefusedTLS(f)
-		if strings.Contains(f.Failure.What, "hooks:443") != want || strings.Contains(f.Failure.Fix, "write tls: true") != want {
-			t.Errorf("with %v: got %+v", attempts, f.Failure)
 		}
 	}
 }

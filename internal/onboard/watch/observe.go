@@ -1,5 +1,5 @@
-// Package watch learns a service's manifest by running the service. [Observe] starts it once, places a few orders, and
-// looks at its rows, its answers and its messages. [Init] repeats that until the service has what it needs to run.
+// Package watch starts a service once. [Observe] places a few orders, or lets its caller send the requests, and looks at the rows, the
+// answers and the messages. It changes no draft, and returns [Findings].
 package watch
 
 import (
@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,10 +20,13 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/host/fileopens"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -33,10 +37,10 @@ import (
 
 // These durations limit how long a service is watched. They decide no verdict: what is not seen in time is marked.
 const (
-	eventPatience, quietTime = outlook.FirstEventTime, outlook.RestTime
-	// usualPollTime is longer than the usual poll intervals of five and ten seconds.
-	usualPollTime = 12 * time.Second
-	pollInterval  = 100 * time.Millisecond
+	EventPatience, QuietTime = outlook.FirstEventTime, outlook.RestTime
+	// UsualPollTime is longer than the usual poll intervals of five and ten seconds.
+	UsualPollTime = 12 * time.Second
+	PollInterval  = 100 * time.Millisecond
 )
 
 // Options says what to watch.
@@ -46,7 +50,7 @@ type Options struct {
 	// Setup are steps that come before the first order. They may use values of earlier answers that no rule saves yet.
 	Setup []manifest.SetupStep
 	// Requests begin with those of the target's app.place. They are set only if the user gave several.
-	Requests []GivenRequest
+	Requests []service.GivenRequest
 	// QuotedNames are the variables that the requests have in single quotes.
 	QuotedNames []string
 	// MayChangeRequest allows the search for a field that can carry the token. Otherwise the request must name the order.
@@ -58,7 +62,7 @@ type Options struct {
 	// SeeksAPIDocument allows requests for an OpenAPI document.
 	SeeksAPIDocument bool
 	// Survey is set if the requests are not known. The watching then ends with a [Findings.Plan].
-	Survey *SurveyOptions
+	Survey *service.SurveyOptions
 	// IsPortGuessed means that the app need not come to listen on its port once it listens on another.
 	IsPortGuessed bool
 	// TriedConsumer is the key of a program that may be no consumer, or "". The watching ends early if it does not subscribe.
@@ -86,26 +90,28 @@ type Options struct {
 	LacksDestination func([]isolate.Attempt) bool
 	// OnProgress is told what happens next. It may be nil.
 	OnProgress func(text string)
-	// list is sent once, in place of any order.
-	list []manifest.Request
-	// dotenvPaths are the files of variables that the programs may read by themselves.
-	dotenvPaths []string
-	// recorder is set if the service gets only routes.
-	recorder *Recorder
+	// List is sent once, in place of any order.
+	List []manifest.Request
+	// DotenvPaths are the files of variables that the programs may read by themselves.
+	DotenvPaths []string
+	// Operate takes the place of starting the roles and placing orders. OnTraffic gets all that the proxies show. Both may be nil.
+	Operate   func(context.Context, *Watcher) error
+	OnTraffic func(wire.Observation)
 }
 
-var errStopped = errors.New("the service has to start again")
+// ErrStopped ends a start that is to be followed by another.
+var ErrStopped = errors.New("the service has to start again")
 
 // Observe starts the target once and watches it. What the target does wrong is a [Findings.Failure], and no error.
 func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, error) {
 	if o.OnProgress == nil {
 		o.OnProgress = func(string) {}
 	}
-	w := &watcher{Options: o, found: &Findings{}, traffic: traffic{uses: map[tableUse][]uint32{}, messageLimit: maxMessages * max(1, len(o.Requests), len(o.Target.Operations))}}
-	w.found.Consumers, w.traffic.missingTableErrorByOwner = map[string]*ConsumerFindings{}, map[string]string{}
+	w := &Watcher{Options: o, Found: &Findings{}, traffic: traffic{uses: map[tableUse][]uint32{}, messageLimit: maxMessages * max(1, len(o.Requests), len(o.Target.Operations))}}
+	w.Found.Consumers, w.traffic.missingTableErrorByOwner = map[string]*ConsumerFindings{}, map[string]string{}
 	w.traffic.deliveriesByProgram = map[string][]infer.Delivery{}
-	for _, c := range w.consumers() {
-		if w.found.Consumers[c.Key] = new(ConsumerFindings); c.Database != nil {
+	for _, c := range w.Consumers() {
+		if w.Found.Consumers[c.Key] = new(ConsumerFindings); c.Database != nil {
 			w.traffic.missingTableErrorByOwner[c.Key] = ""
 		}
 	}
@@ -113,33 +119,33 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	job, err := s.NewJob(ctx, o.Target)
 	if err == nil {
 		out, err = job.RunLive(ctx, w.observe, w.watchUnlessStopped)
-		w.found.Destinations, w.found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
-		w.found.mayManageTables, w.found.callsInRequest = w.traffic.mayManageTables.Load(), w.callsInRequest()
-		w.found.hasRelayFinished = hasRelayFinished(out.History)
-		w.found.tlsSigns = diagnosis.FindTLSSigns(out.History)
-		w.found.furtherUses, w.found.hasFurtherMessage = w.traffic.further.usesByName, w.traffic.further.hasMessage
+		w.Found.Destinations, w.Found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
+		w.Found.MayManageTables, w.Found.callsInRequest = w.traffic.mayManageTables.Load(), w.callsInRequest()
+		w.Found.HasRelayFinished = hasRelayFinished(out.History)
+		w.Found.TlsSigns = diagnosis.FindTLSSigns(out.History)
+		w.Found.FurtherUses, w.Found.HasFurtherMessage = w.traffic.further.usesByName, w.traffic.further.hasMessage
 	}
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
-		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)
-		w.found.FailedProgram = cmp.Or(targetErr.DatabaseOwner, string(history.ProgramOf(targetErr.Instance)))
-		w.found.hasConsumerFailedAtWork = len(w.traffic.deliveriesByProgram[w.found.FailedProgram]) > 0
+		w.Found.Failure, w.Found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.Found.Attempts, targetErr.Attempts...)
+		w.Found.FailedProgram = cmp.Or(targetErr.DatabaseOwner, string(history.ProgramOf(targetErr.Instance)))
+		w.Found.HasConsumerFailedAtWork = len(w.traffic.deliveriesByProgram[w.Found.FailedProgram]) > 0
 		if targetErr.LogPath != "" { // a migration fails before the trial has a folder
-			w.found.LogsDir = cmp.Or(out.LogsDir, filepath.Dir(targetErr.LogPath))
+			w.Found.LogsDir = cmp.Or(out.LogsDir, filepath.Dir(targetErr.LogPath))
 		}
-		return w.found, nil
+		return w.Found, nil
 	}
-	if w.found.WasStopped = errors.Is(err, errStopped); w.found.WasStopped {
+	if w.Found.WasStopped = errors.Is(err, ErrStopped); w.Found.WasStopped {
 		err = nil
 	}
-	return w.found, cmp.Or(ctx.Err(), err)
+	return w.Found, cmp.Or(ctx.Err(), err)
 }
 
-// watcher holds the state of one call of [Observe].
-type watcher struct {
+// Watcher holds the state of one call of [Observe]. Its exported methods are for [Options.Operate].
+type Watcher struct {
 	Options
 	severalRequests
-	found   *Findings
-	live    *trial.Live
+	Found   *Findings
+	Live    *trial.Live
 	traffic traffic
 	// savedValues are the values from the answers to [Options.Setup], by the names that later requests use.
 	savedValues map[string]string
@@ -156,8 +162,8 @@ type watcher struct {
 	hasRefusedGuess bool
 	// commitDelay is how long after its answer the service commits an order.
 	commitDelay time.Duration
-	// appStartTime is how long the app took to be ready.
-	appStartTime time.Duration
+	// AppStartTime is how long the app took to be ready.
+	AppStartTime time.Duration
 	// stuckSubscriptions have kept a message through a whole wait.
 	stuckSubscriptions []string
 	learning           outlook.Learning
@@ -167,61 +173,66 @@ type watcher struct {
 	delays sync.WaitGroup
 }
 
-func (w *watcher) observe(o wire.Observation) {
-	if w.traffic.observe(o); w.recorder != nil {
-		w.recorder.last.seen.observe(o)
+func (w *Watcher) observe(o wire.Observation) {
+	if w.traffic.observe(o); w.OnTraffic != nil {
+		w.OnTraffic(o)
 	}
 }
 
-func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) error {
-	w.live = live
+func (w *Watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) error {
+	w.Live = live
 	w.traffic.withLock(func() { w.traffic.format.DecodeBody, w.traffic.elapsed = live.DecodeBody(), live.Elapsed })
 	watching, stop := context.WithCancelCause(ctx)
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
 		if w.awaitReasonToRestart(watching) {
-			stop(errStopped)
+			stop(ErrStopped)
 		}
 	}()
-	w.dotenvOpens = fileopens.Watch(w.dotenvPaths)
+	w.dotenvOpens = fileopens.Watch(w.DotenvPaths)
 	err := w.watch(watching)
-	w.finishDotenvReaders()
+	w.FinishDotenvReaders()
 	// A web framework may log its exception only after it has sent the answer.
-	if e, ok := errors.AsType[*target.TargetError](err); ok && e.Stage == target.StageOrder && e.Instance != "" && wait.Sleep(watching, quietTime) == nil {
+	if e, ok := errors.AsType[*target.TargetError](err); ok && e.Stage == target.StageOrder && e.Instance != "" && wait.Sleep(watching, QuietTime) == nil {
 		err = live.Instances.Get(faults.App.Instance(0)).NewError(e.Stage, e.What, e.Mend)
 	}
 	err = cmp.Or(context.Cause(watching), err)
 	if e, ok := errors.AsType[*target.TargetError](err); ok && (e.Stage == target.StageOrder || e.Stage == target.StageSetup) {
-		w.found.Refusal = w.lastReply
+		w.Found.Refusal = w.lastReply
 	}
 	stop(nil)
 	<-stopped
-	w.found.Attempts, w.found.ListeningPorts = live.Instances.Attempts(), live.Instances.Get(faults.App.Instance(0)).ListeningPorts()
-	w.found.MergedDatabases = w.mergedDatabases()
+	w.Found.Attempts, w.Found.ListeningPorts = live.Instances.Attempts(), live.Instances.Get(faults.App.Instance(0)).ListeningPorts()
+	w.Found.MergedDatabases = w.mergedDatabases()
 	w.noteFailedPublisher(err)
 	w.noteOtherPort(err)
 	w.noteMissingOwnTables(ctx)
-	if tables, readErr := w.readTables(ctx); readErr == nil {
+	if tables, readErr := w.ReadTables(ctx); readErr == nil {
 		w.traffic.withLock(func() {
-			w.found.HasReachedDatabase, w.found.hasMissedTable = w.traffic.hasAppLoggedIn, w.traffic.missingTableError != ""
+			w.Found.HasReachedDatabase, w.Found.HasMissedTable = w.traffic.hasAppLoggedIn, w.traffic.missingTableError != ""
 			w.traffic.missingTableError = unlessCreated(w.traffic.missingTableError, tables)
 			// An app that checks its schema at the start asks the catalog, and gets no error from the database.
-			hasEndedWithoutTables := w.traffic.hasAppLoggedIn && len(tables) == 0 && w.orderCount == 0 && len(w.found.ListeningPorts) == 0
-			w.found.LacksTables, w.found.MissingTableError = w.traffic.missingTableError != "" || hasEndedWithoutTables, w.traffic.missingTableError
+			hasEndedWithoutTables := w.traffic.hasAppLoggedIn && len(tables) == 0 && w.orderCount == 0 && len(w.Found.ListeningPorts) == 0
+			w.Found.LacksTables, w.Found.MissingTableError = w.traffic.missingTableError != "" || hasEndedWithoutTables, w.traffic.missingTableError
 		})
 	}
 	return err
 }
 
+// NeedsAnotherStart asks [Options.ShouldStop].
+func (w *Watcher) NeedsAnotherStart() bool {
+	return w.ShouldStop(w.Live.Instances.Attempts(), w.traffic.destinations.Uses())
+}
+
 // awaitReasonToRestart returns false when the context ends.
-func (w *watcher) awaitReasonToRestart(ctx context.Context) bool {
+func (w *Watcher) awaitReasonToRestart(ctx context.Context) bool {
 	begin := time.Now()
-	for content := begin; w.ShouldStop != nil && wait.Sleep(ctx, pollInterval) == nil; {
+	for content := begin; w.ShouldStop != nil && wait.Sleep(ctx, PollInterval) == nil; {
 		if w.isPresumedSchemaInDoubt() {
 			return true
 		}
-		if !w.ShouldStop(w.live.Instances.Attempts(), w.traffic.destinations.Uses()) && !slices.ContainsFunc(w.mergedDatabases(), w.NeedsOwnDatabase) {
+		if !w.NeedsAnotherStart() && !slices.ContainsFunc(w.mergedDatabases(), w.NeedsOwnDatabase) {
 			content = time.Now()
 		} else if time.Since(content) > w.timeToCreateTopic(content.Sub(begin)) {
 			return true
@@ -232,27 +243,27 @@ func (w *watcher) awaitReasonToRestart(ctx context.Context) bool {
 
 // timeToCreateTopic is how long a service gets to create what it has missed. The next start shows it if a stream was added in haste,
 // so that wait need not cost more than a start.
-func (w *watcher) timeToCreateTopic(startTime time.Duration) time.Duration {
+func (w *Watcher) timeToCreateTopic(startTime time.Duration) time.Duration {
 	const usual = 2 * time.Second
 	if brokers.Of(w.Target.Broker.Kind).HasStreams && len(w.traffic.published()) > 0 {
-		return min(usual, max(startTime, 2*pollInterval))
+		return min(usual, max(startTime, 2*PollInterval))
 	}
 	return usual
 }
 
-func (w *watcher) watch(ctx context.Context) error {
-	if w.recorder != nil {
-		return w.offerToOwner(ctx, w.recorder)
+func (w *Watcher) watch(ctx context.Context) error {
+	if w.Operate != nil {
+		return w.Operate(ctx, w)
 	}
-	if err := w.startRoles(ctx, w.startRelayAndConsumers); err != nil {
+	if err := w.StartRoles(ctx, w.startRelayAndConsumers); err != nil {
 		return err
 	}
-	err := w.live.DB.SeparateSequences(ctx)
-	if w.live.BeginSchedule(); err != nil {
+	err := w.Live.DB.SeparateSequences(ctx)
+	if w.Live.BeginSchedule(); err != nil {
 		return err
 	}
-	if w.list != nil {
-		return w.sendList(ctx, func() {})
+	if w.List != nil {
+		return w.SendList(ctx, func() {})
 	}
 	if w.Survey != nil {
 		return w.surveyRoutes(ctx)
@@ -262,34 +273,34 @@ func (w *watcher) watch(ctx context.Context) error {
 	defer w.delays.Wait()
 	placing, endDelays := context.WithCancel(ctx)
 	defer endDelays()
-	for _, g := range w.live.Guests() {
-		w.delays.Go(w.live.DelayFirstDelivery(placing, g))
+	for _, g := range w.Live.Guests() {
+		w.delays.Go(w.Live.DelayFirstDelivery(placing, g))
 	}
 	orders, err := w.placeOrders(placing)
 	if err != nil || w.EndsAtRows {
 		return err
 	}
-	w.OnProgress(fmt.Sprintf("waiting for the orders' events, for at most %v", eventPatience))
+	w.OnProgress(fmt.Sprintf("waiting for the orders' events, for at most %v", EventPatience))
 	seen, err := w.awaitEventsOrRestart(ctx, orders)
 	if endDelays(); err != nil {
 		return err
 	}
-	w.finishDotenvReaders()
+	w.FinishDotenvReaders()
 	w.measurePoll()
-	if w.Target.Handlers != nil && w.found.Handlers.AreKnown() {
+	if w.Target.Handlers != nil && w.Found.Handlers.AreKnown() {
 		return w.watchOperationsOfHandlers(ctx, seen)
 	}
-	if w.found.OrdersWithEvent == 0 {
+	if w.Found.OrdersWithEvent == 0 {
 		w.explainMissingEvents(seen)
 		return nil
 	}
-	if w.noteRoles(seen); w.lacksDestination() || w.found.lacksSubscription {
+	if w.noteRoles(seen); w.lacksDestination() || w.Found.LacksSubscription {
 		return nil
 	}
-	if w.noteGuests(seen); w.found.blurredGuest != "" {
-		key := w.found.blurredGuest
-		delete(w.found.EffectsByProgram, key)
-		return w.instanceOf(key).NewError(target.StageApplied, "does not show which of its work is that of "+key, "write "+key+".effects by hand")
+	if w.noteGuests(seen); w.Found.BlurredGuest != "" {
+		key := w.Found.BlurredGuest
+		delete(w.Found.EffectsByProgram, key)
+		return w.InstanceOf(key).NewError(target.StageApplied, "does not show which of its work is that of "+key, "write "+key+".effects by hand")
 	}
 	seen, finishOperations, err := w.watchOperations(ctx, seen)
 	if err != nil {
@@ -301,28 +312,28 @@ func (w *watcher) watch(ctx context.Context) error {
 	if seen.AfterDuplicate, err = w.readOnceConsumersRest(ctx, seen.Orders); err != nil {
 		return err
 	}
-	w.found.Keys = seen.Infer(w.found.Place.ID != "")
-	if w.SeeksAPIDocument && w.found.Place.Kind() == manifest.RequestHTTP { // it comes last, so that it disturbs nothing
+	w.Found.Keys = seen.Infer(w.Found.Place.ID != "")
+	if w.SeeksAPIDocument && w.Found.Place.Kind() == manifest.RequestHTTP { // it comes last, so that it disturbs nothing
 		_ = w.findAPIDocument(ctx) // the list of routes is only a hint
 	}
-	w.found.servicesWithQueues = w.live.Instances.ServicesWithQueues(ctx)
+	w.Found.ServicesWithQueues = w.Live.Instances.ServicesWithQueues(ctx)
 	w.inferDestinations(seen)
 	finishOperations(seen)
-	w.found.isComplete, w.found.sharesSubscription = true, w.hasSharedSubscription(seen)
+	w.Found.IsComplete, w.Found.SharesSubscription = true, w.hasSharedSubscription(seen)
 	if key := w.consumerWithoutEffects(); key != "" {
 		fix := "look for an error in its log"
-		if len(w.consumers()) > 1 {
+		if len(w.Consumers()) > 1 {
 			fix += ", and for an inbox whose key lacks the consumer's name"
 		}
-		return w.instanceOf(key).NewError(target.StageApplied, "committed no effect that all its events have",
+		return w.InstanceOf(key).NewError(target.StageApplied, "committed no effect that all its events have",
 			fix+"; if only some events have an effect, write "+key+".effects or state by hand, or leave out --consumer")
 	}
 	return nil
 }
 
-// startRoles starts the app before the other roles, which may need the tables that it creates.
-func (w *watcher) startRoles(ctx context.Context, startOthers func(context.Context) error) error {
-	before, err := w.readTables(ctx)
+// StartRoles starts the app before the other roles, which may need the tables that it creates.
+func (w *Watcher) StartRoles(ctx context.Context, startOthers func(context.Context) error) error {
+	before, err := w.ReadTables(ctx)
 	if err != nil {
 		return err
 	}
@@ -331,17 +342,17 @@ func (w *watcher) startRoles(ctx context.Context, startOthers func(context.Conte
 	if w.noteIfAppReadsDotenv(); err != nil {
 		return err
 	}
-	w.appStartTime = time.Since(begin)
-	after, err := w.readTables(ctx)
+	w.AppStartTime = time.Since(begin)
+	after, err := w.ReadTables(ctx)
 	if err != nil {
 		return err
 	}
 	w.traffic.forgetPolls()
 	if w.isPresumedSchemaInDoubt() {
-		return errStopped
+		return ErrStopped
 	}
-	if w.found.HasCreatedTables = len(after) > len(before); w.found.HasCreatedTables && w.KeepsSchema {
-		w.found.SchemaByApp = w.live.KeepSchema(ctx, w.appStartTime)
+	if w.Found.HasCreatedTables = len(after) > len(before); w.Found.HasCreatedTables && w.KeepsSchema {
+		w.Found.SchemaByApp = w.Live.KeepSchema(ctx, w.AppStartTime)
 	}
 	if err := startOthers(ctx); err != nil {
 		return err
@@ -350,4 +361,28 @@ func (w *watcher) startRoles(ctx context.Context, startOthers func(context.Conte
 		return err
 	}
 	return w.runSetup(ctx)
+}
+
+// BuildAndObserve reports a failed build as a failed start.
+func BuildAndObserve(ctx context.Context, s *session.Session, o Options) (*Findings, error) {
+	hasBuilt := false
+	err := s.Build(ctx, o.Target, func(p sweep.Progress) {
+		hasBuilt = true
+		o.OnProgress("building the service: " + strings.Join(o.Target.Build[p.Done].Run, " "))
+	})
+	if failure, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
+		return &Findings{Failure: new(symptom.Failure(failure, nil))}, nil
+	} else if err != nil {
+		return nil, err
+	}
+	if hasBuilt {
+		o.OnProgress("starting what was built")
+	}
+	return Observe(ctx, s, o)
+}
+
+// hasRelayFinished reports whether the relay's process has exited with status 0.
+func hasRelayFinished(h []history.Event) bool {
+	success := history.Process{Instance: faults.Relay.Instance(0).String(), What: history.ProcessExited, Status: proc.State{Exited: true}.String()}
+	return slices.ContainsFunc(h, func(e history.Event) bool { return e.Process != nil && *e.Process == success })
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -24,18 +24,20 @@ type ConsumerFindings struct {
 	MissingTableError             string
 }
 
-func (w *watcher) consumers() []manifest.ConsumerProgram {
+// Consumers returns the target's consumer programs.
+func (w *Watcher) Consumers() []manifest.ConsumerProgram {
 	return manifest.ConsumersOf(w.Target.Manifest)
 }
 
-func (w *watcher) instanceOf(key string) *target.Instance {
-	return w.live.Instances.Get(w.live.Guests().ProcessOf(faults.Role(key)).Instance(0))
+// InstanceOf returns the first instance of the program with this key.
+func (w *Watcher) InstanceOf(key string) *target.Instance {
+	return w.Live.Instances.Get(w.Live.Guests().ProcessOf(faults.Role(key)).Instance(0))
 }
 
 // countOwnTables returns the number of tables in each consumer's own database.
-func (w *watcher) countOwnTables(ctx context.Context) (countByKey map[string]int, _ error) {
+func (w *Watcher) countOwnTables(ctx context.Context) (countByKey map[string]int, _ error) {
 	countByKey = map[string]int{}
-	for _, db := range w.live.DB.All()[1:] {
+	for _, db := range w.Live.DB.All()[1:] {
 		tables, err := db.Tables(ctx)
 		if err != nil {
 			return nil, err
@@ -47,30 +49,30 @@ func (w *watcher) countOwnTables(ctx context.Context) (countByKey map[string]int
 
 // startRelayAndConsumers also waits until the consumers have subscribed, because some miss the earlier events. One that
 // does not subscribe in time is no error: it may wait for a topic that the first event creates.
-func (w *watcher) startRelayAndConsumers(ctx context.Context) error {
-	if len(w.consumers()) == 0 {
-		return w.live.Start(ctx, faults.Relay)
+func (w *Watcher) startRelayAndConsumers(ctx context.Context) error {
+	if len(w.Consumers()) == 0 {
+		return w.Live.Start(ctx, faults.Relay)
 	}
 	before, err := w.countOwnTables(ctx)
 	if err != nil {
 		return err
 	}
 	begin, hasTold := time.Now(), false
-	if err := w.live.Start(ctx, faults.Relay, faults.Consumer); err != nil {
+	if err := w.Live.Start(ctx, faults.Relay, faults.Consumer); err != nil {
 		return err
 	}
-	if err := w.await(ctx, eventPatience, func() (bool, error) {
+	if err := w.Await(ctx, EventPatience, func() (bool, error) {
 		var late []string
-		for _, c := range w.consumers() {
-			if found := w.found.Consumers[c.Key]; !w.instanceOf(c.Key).HasSubscribed() {
+		for _, c := range w.Consumers() {
+			if found := w.Found.Consumers[c.Key]; !w.InstanceOf(c.Key).HasSubscribed() {
 				late = append(late, c.Key)
 			} else if found.TimeToSubscribe == 0 {
 				found.TimeToSubscribe = time.Since(begin)
 			}
 		}
-		if len(late) > 0 && !hasTold && time.Since(begin) > 5*quietTime {
+		if len(late) > 0 && !hasTold && time.Since(begin) > 5*QuietTime {
 			hasTold = true
-			w.OnProgress(fmt.Sprintf("waiting for %s to subscribe, for at most %v", strings.Join(late, " and "), eventPatience))
+			w.OnProgress(fmt.Sprintf("waiting for %s to subscribe, for at most %v", strings.Join(late, " and "), EventPatience))
 		}
 		return len(late) == 0 || w.Target.CallsConsumer() || w.isOnlyTriedConsumerLate(late, time.Since(begin)), nil
 	}); err != nil {
@@ -78,31 +80,31 @@ func (w *watcher) startRelayAndConsumers(ctx context.Context) error {
 	}
 	after, err := w.countOwnTables(ctx)
 	for key := range after {
-		w.found.Consumers[key].HasCreatedTables = after[key] > before[key]
+		w.Found.Consumers[key].HasCreatedTables = after[key] > before[key]
 	}
 	return err
 }
 
 // noteMissingOwnTables finds out whether a consumer's own database lacks tables at the end of the watching.
-func (w *watcher) noteMissingOwnTables(ctx context.Context) {
-	for _, db := range w.live.DB.All()[1:] {
+func (w *Watcher) noteMissingOwnTables(ctx context.Context) {
+	for _, db := range w.Live.DB.All()[1:] {
 		tables, err := w.readTablesOf(ctx, db)
 		if err != nil {
 			continue // the service's failure matters more
 		}
-		found := w.found.Consumers[db.Owner()]
+		found := w.Found.Consumers[db.Owner()]
 		w.traffic.withLock(func() {
 			found.MissingTableError = unlessCreated(w.traffic.missingTableErrorByOwner[db.Owner()], tables)
 		})
 		found.LacksTables = found.MissingTableError != "" || len(tables) == 0
 		if found.MissingTableError != "" { // such a consumer misses events because it is stuck at its first one
-			w.found.sharesSubscription = false
+			w.Found.SharesSubscription = false
 		}
 	}
 }
 
-func (w *watcher) programs(changesByOwner map[string][]infer.Change) (list []infer.Program) {
-	for _, c := range w.consumers() {
+func (w *Watcher) programs(changesByOwner map[string][]infer.Change) (list []infer.Program) {
+	for _, c := range w.Consumers() {
 		p := infer.Program{Key: c.Key, Host: c.In, HasDatabase: c.Database != nil, Changes: changesByOwner[c.Key], Calls: w.callsAfterBacklog(faults.Role(c.Key))}
 		w.traffic.withLock(func() {
 			p.Deliveries = slices.Clone(w.traffic.deliveriesByProgram[c.ProcessKey()])
@@ -114,9 +116,9 @@ func (w *watcher) programs(changesByOwner map[string][]infer.Change) (list []inf
 }
 
 // consumerWithoutEffects returns the key of the first program for which no effect was found, or "".
-func (w *watcher) consumerWithoutEffects() string {
-	for _, c := range w.consumers() {
-		if !w.found.EffectsByProgram[c.Key].AreKnown() {
+func (w *Watcher) consumerWithoutEffects() string {
+	for _, c := range w.Consumers() {
+		if !w.Found.EffectsByProgram[c.Key].AreKnown() {
 			return c.Key
 		}
 	}
@@ -124,12 +126,12 @@ func (w *watcher) consumerWithoutEffects() string {
 }
 
 // mergedDatabases lists the isolated consumers that have dialed another database than the app's, and have got the app's.
-func (w *watcher) mergedDatabases() []target.MergedDatabase {
-	return w.live.Instances.MergedDatabases(w.Target.Manifest)
+func (w *Watcher) mergedDatabases() []target.MergedDatabase {
+	return w.Live.Instances.MergedDatabases(w.Target.Manifest)
 }
 
 // isOnlyTriedConsumerLate reports whether the orders should go ahead without a program that may never subscribe. It comes from the
 // same repository as the app, so it needs a similar time to start.
-func (w *watcher) isOnlyTriedConsumerLate(late []string, waited time.Duration) bool {
-	return slices.Equal(late, []string{w.TriedConsumer}) && waited > outlook.SettlingTime+3*w.appStartTime
+func (w *Watcher) isOnlyTriedConsumerLate(late []string, waited time.Duration) bool {
+	return slices.Equal(late, []string{w.TriedConsumer}) && waited > outlook.SettlingTime+3*w.AppStartTime
 }

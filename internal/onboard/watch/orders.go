@@ -12,8 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/properties"
@@ -31,26 +31,26 @@ const (
 )
 
 // placeOrder places the next order with the request that is in use.
-func (w *watcher) placeOrder(ctx context.Context) (infer.Order, target.Answer) {
+func (w *Watcher) placeOrder(ctx context.Context) (infer.Order, target.Answer) {
 	token := w.newOrder().Token
 	a := w.call(ctx, token, manifest.OperationPlace)
 	return infer.Order{Token: token, Answer: messageOf(a)}, a
 }
 
 // call sends an operation to the app. An answer that is not ok has a TargetError.
-func (w *watcher) call(ctx context.Context, token, operation string) target.Answer {
+func (w *Watcher) call(ctx context.Context, token, operation string) target.Answer {
 	w.traffic.withLock(func() { w.traffic.isPlacing = true })
 	defer w.traffic.withLock(func() { w.traffic.isPlacing = false })
-	w.callTimes = append(w.callTimes, w.live.Elapsed())
-	a := w.live.Place(ctx, scenario.Order{Order: token, Customer: "c1", Operation: operation})
-	span := footprint.Span{From: w.callTimes[len(w.callTimes)-1], To: w.live.Elapsed()}
+	w.callTimes = append(w.callTimes, w.Live.Elapsed())
+	a := w.Live.Place(ctx, scenario.Order{Order: token, Customer: "c1", Operation: operation})
+	span := footprint.Span{From: w.callTimes[len(w.callTimes)-1], To: w.Live.Elapsed()}
 	w.traffic.withLock(func() { w.traffic.requests = append(w.traffic.requests, span) })
 	w.lastReply, w.wasLastCallAnswered = Reply{Status: a.Response.Status}, a.Response.Status != 0 || a.Outcome != properties.Unknown
 	if w.lastRedirect = ""; a.Response.Status/100 == 3 {
 		w.lastRedirect = a.Status
 	}
 	if a.Outcome != properties.OK && a.TargetError == nil {
-		a.TargetError = w.live.Instances.Get(faults.App.Instance(0)).NewError(target.StageOrder, "refused a request: "+a.Reason, "")
+		a.TargetError = w.Live.Instances.Get(faults.App.Instance(0)).NewError(target.StageOrder, "refused a request: "+a.Reason, "")
 	}
 	return a
 }
@@ -60,7 +60,7 @@ func messageOf(a target.Answer) manifest.Message {
 }
 
 // use makes r the request that places an order. The requests before the last one in the manifest stay.
-func (w *watcher) use(r manifest.Request) error {
+func (w *Watcher) use(r manifest.Request) error {
 	place := slices.Clone(w.Target.App.Place)
 	if len(place) == 0 || !w.MayChangeRequest {
 		return nil
@@ -70,16 +70,16 @@ func (w *watcher) use(r manifest.Request) error {
 	for i := range place {
 		place[i] = request.WithSaved(place[i], w.savedValues)
 	}
-	return w.live.Instances.UsePlace(place)
+	return w.Live.Instances.UsePlace(place)
 }
 
 // try places n orders with the request. The error is a [*target.TargetError] if the service refuses an order or stores none.
 // The request may come to accept a redirect.
-func (w *watcher) try(ctx context.Context, r *manifest.Request, n int) (seen infer.Seen, err error) {
+func (w *Watcher) try(ctx context.Context, r *manifest.Request, n int) (seen infer.Seen, err error) {
 	if err := w.use(*r); err != nil {
 		return seen, err
 	}
-	if seen, err = w.read(ctx, nil); err != nil {
+	if seen, err = w.Read(ctx, nil); err != nil {
 		return seen, err
 	}
 	for range n {
@@ -88,26 +88,26 @@ func (w *watcher) try(ctx context.Context, r *manifest.Request, n int) (seen inf
 			a = acceptRedirect(r, a)
 		}
 		if a.Outcome != properties.OK {
-			return seen, cmp.Or[error](ctx.Err(), w.live.Err(), a.TargetError)
+			return seen, cmp.Or[error](ctx.Err(), w.Live.Err(), a.TargetError)
 		}
 		orders, before, changeCount, begin := append(seen.Orders, order), seen.CountInserts(), len(seen.Changes), time.Now()
-		if err := w.await(ctx, cmp.Or(w.commitDelay, commitPatience), func() (_ bool, err error) {
-			seen, err = w.read(ctx, orders)
+		if err := w.Await(ctx, cmp.Or(w.commitDelay, commitPatience), func() (_ bool, err error) {
+			seen, err = w.Read(ctx, orders)
 			return seen.CountInserts() > before, err
 		}); err != nil {
 			return seen, err
 		}
-		w.found.hasCommitted = w.found.hasCommitted || len(seen.Changes) > changeCount
+		w.Found.HasCommitted = w.Found.HasCommitted || len(seen.Changes) > changeCount
 		if seen.CountInserts() == before {
 			return seen, w.errNoNewRow()
 		}
-		w.commitDelay = cmp.Or(w.commitDelay, 3*time.Since(begin)+pollInterval)
+		w.commitDelay = cmp.Or(w.commitDelay, 3*time.Since(begin)+PollInterval)
 	}
 	return seen, nil
 }
 
 // placeOrders works out the request, and places the orders that are watched.
-func (w *watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
+func (w *Watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
 	if len(w.Requests) > 0 {
 		if err := w.sendFirstOrder(ctx); err != nil {
 			return nil, err
@@ -117,25 +117,25 @@ func (w *watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
 	if place := w.Target.App.Place; len(place) > 0 {
 		if r = place[len(place)-1]; w.MayChangeRequest {
 			var err error
-			if r, w.found.PlaceWhy, err = w.findRequest(ctx, r); err != nil {
+			if r, w.Found.PlaceWhy, err = w.findRequest(ctx, r); err != nil {
 				return nil, err
 			}
 		}
 	}
-	w.found.Place, w.commitDelay = r, commitPatience
-	w.delays.Go(func() { w.live.DelayPublishes(ctx, watchedOrderCount, publishDelay) })
+	w.Found.Place, w.commitDelay = r, commitPatience
+	w.delays.Go(func() { w.Live.DelayPublishes(ctx, watchedOrderCount, publishDelay) })
 	seen, err := w.try(ctx, &r, watchedOrderCount)
 	if err != nil {
 		return nil, err
 	}
-	if w.found.Keys = seen.Infer(r.ID != ""); w.found.Committed.Why == "" {
+	if w.Found.Keys = seen.Infer(r.ID != ""); w.Found.Committed.Why == "" {
 		return nil, w.errNoRow()
 	}
 	return seen.Orders, nil
 }
 
-func (w *watcher) errNoNewRow() *target.TargetError {
-	app := w.live.Instances.Get(faults.App.Instance(0))
+func (w *Watcher) errNoNewRow() *target.TargetError {
+	app := w.Live.Instances.Get(faults.App.Instance(0))
 	if w.lastRedirect != "" {
 		return app.NewError(target.StageOrder, "answered the request with "+w.lastRedirect+", and added no row to the trial's database",
 			"if that is a login page, log in with --setup; otherwise correct the request's path and fields")
@@ -144,14 +144,14 @@ func (w *watcher) errNoNewRow() *target.TargetError {
 		"check that the request places an order, and give the service the database's address with --env 'NAME={{.Database.URL}}'")
 }
 
-func (w *watcher) errNoRow() error {
+func (w *Watcher) errNoRow() error {
 	return &target.TargetError{Stage: target.StageCommitted, Instance: faults.App.Instance(0).String(),
 		What: "added rows, but none has a field of the request that can be new for each order, or an id that the answer returns",
 		Mend: "put {{.Order}} or {{.UUID}} into a field of the request that the order's row stores"}
 }
 
 // errNoSecondOrder explains why none of the tried requests can place one order after another.
-func (w *watcher) errNoSecondOrder(refusals []error, triedCount int) error {
+func (w *Watcher) errNoSecondOrder(refusals []error, triedCount int) error {
 	refusal, isRefusal := errors.AsType[*target.TargetError](errors.Join(refusals...))
 	if !isRefusal || len(refusals) < triedCount {
 		return w.errNoRow()
@@ -164,7 +164,7 @@ func (w *watcher) errNoSecondOrder(refusals []error, triedCount int) error {
 // findRequest returns the request with a token in a field that the order's row stores, or else with a rule that reads
 // the order's id from the answer. Fields that must be new for each order get a template too. A template that the user
 // wrote names the order only if a row stores it, because it may just keep a header new.
-func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ manifest.Request, why string, _ error) {
+func (w *Watcher) findRequest(ctx context.Context, typed manifest.Request) (_ manifest.Request, why string, _ error) {
 	always, fields := splitFields(typed)
 	fields, w.typedPlace = w.preferRepeatedFields(typed, fields)[:min(len(fields), maxTriedFields)], typed
 	if len(w.Requests) == 0 { // one of several was already sent
@@ -182,7 +182,7 @@ func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ ma
 		}
 		r := request.WithFresh(typed, slices.Concat(always, fresh)...)
 		seen, err := w.try(ctx, &r, 2)
-		if err := cmp.Or(ctx.Err(), w.live.Err()); err != nil {
+		if err := cmp.Or(ctx.Err(), w.Live.Err()); err != nil {
 			return typed, "", err
 		}
 		if isRepeatable = isRepeatable || err == nil && i == 0; err != nil {

@@ -65,7 +65,7 @@ func (x *explorer) overtake(ctx context.Context, o *operation, count int) (order
 			return nil, err
 		}
 	}
-	hold := x.live.HoldEvents(o.while)
+	hold := x.Live.HoldEvents(o.while)
 	defer hold.Release()
 	for i := range count {
 		order, err := x.overtakeOnce(ctx, o, hold, i == 0)
@@ -132,18 +132,18 @@ func errWhileWaiting(o *operation, what string) error {
 // awaitHeldEvent also waits for the relay's mark of an undelivered event. It skips in single steps, because a step after the hold has
 // begun could end the sender's timeout.
 func (x *explorer) awaitHeldEvent(ctx context.Context, hold *wire.MessageHold, state manifest.EventState) error {
-	begin, messageCount := x.live.Elapsed(), len(x.traffic.published())
-	return x.await(ctx, x.patience(), func() (bool, error) {
+	begin, messageCount := x.Live.Elapsed(), len(x.traffic.published())
+	return x.Await(ctx, x.patience(), func() (bool, error) {
 		for !hold.IsHeld() {
-			waited := x.live.Elapsed() - begin
+			waited := x.Live.Elapsed() - begin
 			pending, isKnown := x.countPending(ctx)
 			if isKnown && pending <= x.stuckCount || len(x.traffic.published()) > messageCount {
-				return waited >= x.found.Delay+quietTime, nil // the step may have no event, or none for a consumer
+				return waited >= x.Found.Delay+QuietTime, nil // the step may have no event, or none for a consumer
 			}
 			if waited < x.timeBeforeSkip() || waited >= outlook.SlowestPollTime {
 				return false, nil
 			}
-			if hasSkipped, err := x.live.SkipIfIdle(ctx, min(waited/4, 2*quietTime)); !hasSkipped || err != nil {
+			if hasSkipped, err := x.Live.SkipIfIdle(ctx, min(waited/4, 2*QuietTime)); !hasSkipped || err != nil {
 				return false, err
 			}
 		}

@@ -10,30 +10,24 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
-
-// This file takes the port on which an isolated process listens, if that is not the one that it was given.
-
-// usualPort is the one that most services have in development.
-const usualPort = 8080
 
 // otherPort returns the port at which a process is likely to serve in place of the given one, or 0.
 func otherPort(given string, listening []int) int {
 	switch {
 	case len(listening) == 0, slices.ContainsFunc(listening, func(port int) bool { return strconv.Itoa(port) == given }):
 		return 0
-	case slices.Contains(listening, usualPort):
-		return usualPort
+	case slices.Contains(listening, service.UsualPort):
+		return service.UsualPort
 	}
 	return slices.Min(listening) // those for metrics and for gRPC are usually higher
 }
 
 // otherPortOf is 0 for an instance that nobody calls at its port.
-func (w *watcher) otherPortOf(in *target.Instance) int {
+func (w *Watcher) otherPortOf(in *target.Instance) int {
 	takesRequests := in.ID.Is(faults.App) && slices.ContainsFunc(w.Target.App.Place, func(r manifest.Request) bool { return r.Kind() != manifest.RequestCommand })
 	if isProbed := in.ReadyRule.Port || in.ReadyRule.Get != ""; !isProbed && !takesRequests {
 		return 0
@@ -42,35 +36,35 @@ func (w *watcher) otherPortOf(in *target.Instance) int {
 }
 
 // noteOtherPort looks at the ports of the instance that was not ready, if that is the error.
-func (w *watcher) noteOtherPort(err error) {
+func (w *Watcher) noteOtherPort(err error) {
 	failed, isOfTarget := errors.AsType[*target.TargetError](err)
 	if !isOfTarget || failed.Stage != target.StageReady {
 		return
 	}
-	for _, in := range w.live.Instances.All() {
+	for _, in := range w.Live.Instances.All() {
 		if in.ID.String() == failed.Instance {
-			w.found.otherPort = w.otherPortOf(in)
+			w.Found.OtherPort = w.otherPortOf(in)
 		}
 	}
 }
 
 // startApp gives up on an app that listens only on other ports, even if its log says that it is ready. A port for metrics or for
 // a debugger may open long before the right one, so a port that the user has named gets the whole time of the start.
-func (w *watcher) startApp(ctx context.Context) error {
+func (w *Watcher) startApp(ctx context.Context) error {
 	const looksAtOtherPort = 3
 	starting, giveUp := context.WithCancel(ctx)
 	var start sync.WaitGroup
 	defer start.Wait()
 	defer giveUp()
-	started, app := make(chan error, 1), w.live.Instances.Get(faults.App.Instance(0))
-	start.Go(func() { started <- w.live.Start(starting, faults.App) })
+	started, app := make(chan error, 1), w.Live.Instances.Get(faults.App.Instance(0))
+	start.Go(func() { started <- w.Live.Start(starting, faults.App) })
 	for looks, isReady := 0, false; ; {
 		select {
 		case err := <-started:
 			if isReady = true; err != nil {
 				return err
 			}
-		case <-time.After(quietTime):
+		case <-time.After(QuietTime):
 		}
 		port := w.otherPortOf(app)
 		if port != 0 {
@@ -86,29 +80,4 @@ func (w *watcher) startApp(ctx context.Context) error {
 			return app.NewError(target.StageReady, "does not listen on port "+app.Addresses.Port, "")
 		}
 	}
-}
-
-// takePortOfCommand saves the start that would show the port.
-func (in *Init) takePortOfCommand() {
-	m := &in.Draft.Manifest
-	if port := hints.ListeningPort(m.App.Start); port != 0 && m.Isolate && in.isGiven[Start.Key()] {
-		m.App.Port = port
-		in.Draft.Note("app.port", "Your command has this port.")
-	}
-}
-
-// takeSeenPort gives the failed program the port on which it has listened, and returns why.
-func (in *Init) takeSeenPort(f *Findings) (why string) {
-	switch m := &in.Draft.Manifest; {
-	case f.otherPort == 0:
-		return ""
-	case f.FailedProgram == manifest.RoleApp:
-		m.App.Port = f.otherPort
-	case f.FailedProgram == manifest.RoleRelay:
-		m.Relay.Port = f.otherPort
-	default:
-		in.changeConsumer(f.FailedProgram, func(c *manifest.Consumer) { c.Port = f.otherPort })
-	}
-	in.Draft.Note(draft.Key(f.FailedProgram+".port"), "The process listened on this port.")
-	return fmt.Sprintf("%s listens on port %d.", f.FailedProgram, f.otherPort)
 }

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 

@@ -7,14 +7,14 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // noteRoles finds the programs whose traffic does not fit their roles.
-func (w *watcher) noteRoles(seen infer.Seen) {
-	f := w.found
-	f.lacksSubscription = w.TriedConsumer != "" && !w.instanceOf(w.TriedConsumer).HasSubscribed()
+func (w *Watcher) noteRoles(seen infer.Seen) {
+	f := w.Found
+	f.LacksSubscription = w.TriedConsumer != "" && !w.InstanceOf(w.TriedConsumer).HasSubscribed()
 	isPolledOutbox := func(role faults.Role) bool {
 		return slices.ContainsFunc(seen.Changes, func(c infer.Change) bool {
 			isOutbox := c.Definition.IsPolled && slices.Contains(strings.Fields(f.Pending.Value), c.Definition.Name)
@@ -23,23 +23,23 @@ func (w *watcher) noteRoles(seen infer.Seen) {
 	}
 	for _, c := range seen.Changes {
 		if c.Adds() && c.Program == manifest.RoleApp {
-			f.publisherPolls = append(f.publisherPolls, w.traffic.pollsOf(w.live.Publisher, infer.BareName(c.Definition.Name))...)
-			f.idleStatementsOfApp = append(f.idleStatementsOfApp, w.traffic.idleStatementsOfAppOn(infer.BareName(c.Definition.Name))...)
-			f.hasConsumerPolled = f.hasConsumerPolled || w.traffic.hasPolled(faults.Consumer, infer.BareName(c.Definition.Name))
+			f.PublisherPolls = append(f.PublisherPolls, w.traffic.pollsOf(w.Live.Publisher, infer.BareName(c.Definition.Name))...)
+			f.IdleStatementsOfApp = append(f.IdleStatementsOfApp, w.traffic.idleStatementsOfAppOn(infer.BareName(c.Definition.Name))...)
+			f.HasConsumerPolled = f.HasConsumerPolled || w.traffic.hasPolled(faults.Consumer, infer.BareName(c.Definition.Name))
 		}
 	}
-	f.hasConsumerRelayed = len(seen.ConsumerMessages) > 0 && isPolledOutbox(faults.Consumer)
-	hasReceived := history.NewView(w.live.History()).ExchangesAsSent().Any(func(x *history.Exchange) bool {
+	f.HasConsumerRelayed = len(seen.ConsumerMessages) > 0 && isPolledOutbox(faults.Consumer)
+	hasReceived := history.NewView(w.Live.History()).ExchangesAsSent().Any(func(x *history.Exchange) bool {
 		return x.Role() == faults.Relay && x.Kind.MayDeliver()
 	})
-	f.hasRelayPublished, f.hasRelayReceived = len(seen.RelayMessages) > 0, hasReceived
-	w.traffic.withLock(func() { f.hasAppReceived = len(w.traffic.deliveriesByProgram[manifest.RoleApp]) > 0 })
-	f.isRelayOnlySubscriber = hasReceived && !f.hasRelayPublished && !isPolledOutbox(faults.Relay)
+	f.HasRelayPublished, f.HasRelayReceived = len(seen.RelayMessages) > 0, hasReceived
+	w.traffic.withLock(func() { f.HasAppReceived = len(w.traffic.deliveriesByProgram[manifest.RoleApp]) > 0 })
+	f.IsRelayOnlySubscriber = hasReceived && !f.HasRelayPublished && !isPolledOutbox(faults.Relay)
 }
 
 // hasSharedSubscription reports whether a consumer got only some events of a type. A run would take the others for lost.
-func (w *watcher) hasSharedSubscription(seen infer.Seen) bool {
-	f := w.found
+func (w *Watcher) hasSharedSubscription(seen infer.Seen) bool {
+	f := w.Found
 	rules, err := manifest.CompileEvent(manifest.EventRules{
 		Each: f.Each.Value, When: f.When.Value, Order: cmp.Or(w.OrderRule, f.Order.Value), ID: cmp.Or(w.IDRule, f.ID.Value), Type: cmp.Or(f.Operations.Type.Value, f.Type.Value),
 	})

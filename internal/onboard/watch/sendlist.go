@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/host/wait"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -15,13 +15,11 @@ import (
 
 // This file sends a list of requests once, and keeps those that work as the value of requests.send.
 
-const labelLeftOut = "left out"
-
 // sentList is what has become of a list.
 type sentList struct {
 	accepted []sentRequest
-	// leftOut has a sentence for each other request.
-	leftOut []string
+	// LeftOut has a sentence for each other request.
+	LeftOut []string
 }
 
 // sentRequest is a request that has worked.
@@ -32,7 +30,7 @@ type sentRequest struct {
 	hasRows bool
 }
 
-func (l sentList) requests() []manifest.Request {
+func (l sentList) Requests() []manifest.Request {
 	var requests []*manifest.Request
 	for _, s := range l.accepted {
 		requests = append(requests, s.request)
@@ -41,31 +39,31 @@ func (l sentList) requests() []manifest.Request {
 	return plainRequests(requests)
 }
 
-// listSender holds the state of one call of [watcher.sendList].
+// listSender holds the state of one call of [Watcher.SendList].
 type listSender struct {
-	*watcher
+	*Watcher
 	sentList
 	answers trackedOrder
 	// index is the position in the list, and sampleCount the last argument of [request.WithSamples].
 	index, sampleCount int
 }
 
-// sendList calls afterEach between the requests. It returns the first refusal if the service has committed nothing, or lacks a table.
-func (w *watcher) sendList(ctx context.Context, afterEach func()) error {
-	w.OnProgress(fmt.Sprintf("sending the requests (%d)", len(w.list)))
-	s := &listSender{watcher: w, sampleCount: 1, answers: *w.newOrder()}
+// SendList calls afterEach between the requests. It returns the first refusal if the service has committed nothing, or lacks a table.
+func (w *Watcher) SendList(ctx context.Context, afterEach func()) error {
+	w.OnProgress(fmt.Sprintf("sending the requests (%d)", len(w.List)))
+	s := &listSender{Watcher: w, sampleCount: 1, answers: *w.newOrder()}
 	var firstRefusal error
-	for i, r := range w.list {
+	for i, r := range w.List {
 		s.index = i
 		refusal, err := s.sendNext(ctx, r)
 		if afterEach(); err != nil {
 			return err
 		}
 		if refusal != nil {
-			firstRefusal, s.leftOut = cmp.Or[error](firstRefusal, refusal), append(s.leftOut, r.Name()+": "+describeRefusal(refusal)+".")
+			firstRefusal, s.LeftOut = cmp.Or[error](firstRefusal, refusal), append(s.LeftOut, r.Name()+": "+describeRefusal(refusal)+".")
 		}
 	}
-	w.found.sent = s.sentList
+	w.Found.Sent = s.sentList
 	lacksTable := false
 	w.traffic.withLock(func() { lacksTable = w.traffic.missingTableError != "" })
 	if lacksTable || !slices.ContainsFunc(s.accepted, func(r sentRequest) bool { return r.hasRows }) {
@@ -102,7 +100,7 @@ func (s *listSender) sendOne(ctx context.Context, r manifest.Request) (*target.T
 	}
 	step := s.answers.Steps[len(s.answers.Steps)-1]
 	s.accepted = append(s.accepted, sentRequest{s.answers.exchanges[len(s.accepted)], s.index, step.Answered > step.Start || step.IsAcceptedForLater})
-	return nil, wait.Sleep(ctx, pollInterval) // a run also lets the workers go on between two requests
+	return nil, wait.Sleep(ctx, PollInterval) // a run also lets the workers go on between two requests
 }
 
 // sendWithNewValues changes as few fields as it takes.
@@ -154,7 +152,7 @@ func (s *listSender) creationFor(r manifest.Request) (_ manifest.Request, isFoun
 // bindVersions lets a variable for a version mean that of the latest answer, unless the list has its own rule for it.
 func (s *listSender) bindVersions(r manifest.Request) {
 	for _, name := range lists.Keep(request.SavedNames(r), request.IsVersionName) {
-		if !slices.ContainsFunc(s.list, func(other manifest.Request) bool { return other.Save[name] != "" }) {
+		if !slices.ContainsFunc(s.List, func(other manifest.Request) bool { return other.Save[name] != "" }) {
 			renewVersions(s.answers.exchanges)
 		}
 	}

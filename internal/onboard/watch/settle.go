@@ -6,19 +6,19 @@ import (
 	"slices"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 )
 
 // patience is how long the explorer waits for what the first orders have shown to come much sooner.
 func (x *explorer) patience() time.Duration {
-	return 3*max(min(x.found.Poll, eventPatience), x.found.Delay) + commitPatience
+	return 3*max(min(x.Found.Poll, EventPatience), x.Found.Delay) + commitPatience
 }
 
 // awaitRows waits until the last of the orders has a row, if its answer has announced a later commit.
 func (x *explorer) awaitRows(ctx context.Context, orders []*trackedOrder) (study *infer.Study, err error) {
 	last := orders[len(orders)-1]
-	err = x.await(ctx, commitPatience, func() (_ bool, err error) {
+	err = x.Await(ctx, commitPatience, func() (_ bool, err error) {
 		study, err = x.study(ctx)
 		return err != nil || !last.Steps[0].IsAcceptedForLater || len(study.AddedOrders(&last.Timeline)) > 0, err
 	})
@@ -33,13 +33,13 @@ func (x *explorer) awaitEventsOfPlace(ctx context.Context, orders []*trackedOrde
 			return countEvents(&o.Timeline) < x.messagesOfPlace
 		}), err
 	})
-	if err != nil || len(x.consumers()) == 0 || x.areEffectsUnsteady {
+	if err != nil || len(x.Consumers()) == 0 || x.areEffectsUnsteady {
 		return err
 	}
 	// A trial waits for the effects too, so a request must not work here only because it was quicker than a consumer.
-	return x.await(ctx, x.patience(), func() (bool, error) {
+	return x.Await(ctx, x.patience(), func() (bool, error) {
 		study, err := x.study(ctx)
-		x.areEffectsUnsteady = err == nil && slices.ContainsFunc(orders, func(o *trackedOrder) bool { return !study.IsHandled(&o.Timeline, x.found.Keys) })
+		x.areEffectsUnsteady = err == nil && slices.ContainsFunc(orders, func(o *trackedOrder) bool { return !study.IsHandled(&o.Timeline, x.Found.Keys) })
 		return !x.areEffectsUnsteady, err
 	})
 }
@@ -47,7 +47,7 @@ func (x *explorer) awaitEventsOfPlace(ctx context.Context, orders []*trackedOrde
 // settle waits until the events of the orders' last step are out. Silence alone does not show that there is none. So one
 // more order is placed: when its event is out and nothing is pending, the relay has passed all earlier rows.
 func (x *explorer) settle(ctx context.Context, orders []*trackedOrder) error {
-	place, changedAt, count, pending := x.operations[0], x.live.Elapsed(), -1, 0
+	place, changedAt, count, pending := x.operations[0], x.Live.Elapsed(), -1, 0
 	// If the service takes no further order, the pending query and the silence have to do.
 	if err := x.prepareOrders(ctx, place, len(place.orders)+1); err != nil && !errors.As(err, new(*earlierRefusal)) {
 		return err
@@ -62,10 +62,10 @@ func (x *explorer) settle(ctx context.Context, orders []*trackedOrder) error {
 			n += countEvents(&o.Timeline)
 		}
 		if n != count { // the first look counts as no change, because the wait for the new order was quiet too
-			changedAt, count = map[bool]time.Duration{true: changedAt, false: x.live.Elapsed()}[count < 0], n
+			changedAt, count = map[bool]time.Duration{true: changedAt, false: x.Live.Elapsed()}[count < 0], n
 		}
 		pending, _ = x.countPending(ctx)
-		return pending <= x.stuckCount && x.live.Elapsed()-changedAt >= quietTime, nil
+		return pending <= x.stuckCount && x.Live.Elapsed()-changedAt >= QuietTime, nil
 	})
 	for _, o := range orders {
 		o.Steps[len(o.Steps)-1].IsUnfinished = pending > x.stuckCount
@@ -76,10 +76,10 @@ func (x *explorer) settle(ctx context.Context, orders []*trackedOrder) error {
 
 // countPending returns 0 and false if there is no pending query, or if it fails.
 func (x *explorer) countPending(ctx context.Context) (count int, works bool) {
-	if x.found.Pending.Value == "" {
+	if x.Found.Pending.Value == "" {
 		return 0, false
 	}
-	value, err := database.QueryValue(ctx, x.live.DB, x.found.Pending.Value)
+	value, err := database.QueryValue(ctx, x.Live.DB, x.Found.Pending.Value)
 	n, isCount := database.Count(value)
 	return int(n), err == nil && isCount
 }

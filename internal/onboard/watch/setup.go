@@ -11,15 +11,15 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
 // runSetup runs the steps that come before the first order. For each value that a request needs, such as a login
 // token, it finds the earlier answer that has the value, and notes the rule that saves it.
-func (w *watcher) runSetup(ctx context.Context) error {
+func (w *Watcher) runSetup(ctx context.Context) error {
 	if len(w.Setup) == 0 {
 		return nil
 	}
@@ -27,9 +27,9 @@ func (w *watcher) runSetup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w.found.Setup, w.savedValues = slices.Clone(steps), map[string]string{}
+	w.Found.Setup, w.savedValues = slices.Clone(steps), map[string]string{}
 	var answers []infer.Answer
-	if len(w.Requests) == 0 { // several requests may also use each other's answers, see [watcher.bindVariables]
+	if len(w.Requests) == 0 { // several requests may also use each other's answers, see [Watcher.bindVariables]
 		for _, r := range w.Target.App.Place {
 			steps = append(steps, manifest.SetupStep{Request: r})
 		}
@@ -50,8 +50,8 @@ func (w *watcher) runSetup(ctx context.Context) error {
 					Mend: "name the variable after the field of the answer that has its value; to load rows, give --setup an SQL file in place of a " + w.databaseKind().Client + " command"}
 			}
 			saves := map[string]string{name: field.Rule}
-			maps.Copy(saves, w.found.Setup[step].Save)
-			w.found.Setup[step].Save, w.savedValues[name] = saves, field.Value
+			maps.Copy(saves, w.Found.Setup[step].Save)
+			w.Found.Setup[step].Save, w.savedValues[name] = saves, field.Value
 		}
 		if i >= len(w.Setup) {
 			continue
@@ -60,8 +60,8 @@ func (w *watcher) runSetup(ctx context.Context) error {
 		if err != nil {
 			return cmp.Or(ctx.Err(), err)
 		}
-		w.found.Setup[i].Accepted = next.Accepted
-		answers, w.setupExchanges = append(answers, answer), append(w.setupExchanges, exchange{&w.found.Setup[i].Request, answer})
+		w.Found.Setup[i].Accepted = next.Accepted
+		answers, w.setupExchanges = append(answers, answer), append(w.setupExchanges, exchange{&w.Found.Setup[i].Request, answer})
 		maps.Copy(w.savedValues, valuesOf(w.setupExchanges[i:])) // a step from a recording has its rules already
 	}
 	return nil
@@ -69,24 +69,24 @@ func (w *watcher) runSetup(ctx context.Context) error {
 
 // keepAsText puts the text $name back into a request, and returns that request. The index counts the steps of the setup,
 // and then the requests of an order.
-func (w *watcher) keepAsText(index int, name string) manifest.Request {
+func (w *Watcher) keepAsText(index int, name string) manifest.Request {
 	var r *manifest.Request
-	if index < len(w.found.Setup) {
-		r = &w.found.Setup[index].Request
+	if index < len(w.Found.Setup) {
+		r = &w.Found.Setup[index].Request
 	} else {
 		w.Target.App.Place = slices.Clone(w.Target.App.Place)
-		r = &w.Target.App.Place[index-len(w.found.Setup)]
+		r = &w.Target.App.Place[index-len(w.Found.Setup)]
 	}
 	*r = request.WithSaved(*r, map[string]string{name: "$" + name})
 	return *r
 }
 
-func (w *watcher) runSetupStep(ctx context.Context, step *manifest.SetupStep) (infer.Answer, error) {
+func (w *Watcher) runSetupStep(ctx context.Context, step *manifest.SetupStep) (infer.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, outlook.AnswerTime)
 	defer cancel()
-	app := w.live.Instances.Get(faults.App.Instance(0))
+	app := w.Live.Instances.Get(faults.App.Instance(0))
 	if step.SQL != "" {
-		row, err := w.live.Instances.RunSetupSQL(ctx, app, *step, w.live.DB)
+		row, err := w.Live.Instances.RunSetupSQL(ctx, app, *step, w.Live.DB)
 		if failed, ok := errors.AsType[*target.TargetError](err); ok {
 			w.traffic.withLock(func() { w.traffic.noteError(failed.What) }) // this SQL passes no proxy
 			failed.Stage, failed.What = target.StageSetup, "the SQL of --setup failed: "+failed.What
@@ -95,7 +95,7 @@ func (w *watcher) runSetupStep(ctx context.Context, step *manifest.SetupStep) (i
 	}
 	plain := *step
 	plain.Request = request.WithSaved(step.Request, w.savedValues)
-	a := acceptRedirect(&step.Request, w.live.Instances.SendSetupStep(ctx, app, plain))
+	a := acceptRedirect(&step.Request, w.Live.Instances.SendSetupStep(ctx, app, plain))
 	if a.TargetError != nil {
 		w.lastReply = Reply{Status: a.Response.Status, IsToSetup: true}
 		if step.Role != "" { // an error about an order would get the app's log

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -55,9 +56,9 @@ func sortedWords(value any) string {
 func (f *Findings) missingKeysOf(m manifest.Manifest) (list []Update) {
 	filled := m
 	f.fillIn(&filled)
-	for i, k := range f.keysOf(&m) {
-		if len(manifest.KeysToLearn(m)) > 0 || k.value == &m.Event.Type {
-			list = append(list, Update{k.name, *k.value, *f.keysOf(&filled)[i].value})
+	for i, k := range f.KeysOf(&m) {
+		if len(manifest.KeysToLearn(m)) > 0 || k.Value == &m.Event.Type {
+			list = append(list, Update{k.Name, *k.Value, *f.KeysOf(&filled)[i].Value})
 		}
 	}
 	for _, o := range f.Operations.List {
@@ -71,7 +72,7 @@ func (f *Findings) updatesOf(m manifest.Manifest) (list []Update) {
 	case m.Handlers != nil && m.Handlers.Applied != "":
 		return nil
 	case m.Handlers != nil:
-		list = append(list, Update{HandlersKey, m.Handlers.Effects, f.handlers().Effects})
+		list = append(list, Update{service.HandlersKey, m.Handlers.Effects, f.HandlersOfManifest().Effects})
 	}
 	for _, o := range f.seenOperations() {
 		if o.Warning == "" {
@@ -80,7 +81,7 @@ func (f *Findings) updatesOf(m manifest.Manifest) (list []Update) {
 	}
 	for _, c := range manifest.ConsumersOf(m) {
 		if old := manifest.FootprintOf(c.Consumer); len(old) > 0 || c.Applied == "" && c.State == nil {
-			list = append(list, Update{effectsKey(c.Key), linesOf(old), linesOf(withChoicesOfLogs(f.EffectsByProgram[c.Key].Footprint, old))})
+			list = append(list, Update{service.EffectsKey(c.Key), linesOf(old), linesOf(withChoicesOfLogs(f.EffectsByProgram[c.Key].Footprint, old))})
 		}
 	}
 	return list

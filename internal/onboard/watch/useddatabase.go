@@ -10,7 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
@@ -25,31 +25,31 @@ type backlogEnd struct {
 	at          time.Duration
 }
 
-func (w *watcher) mayHaveOldRows() bool {
+func (w *Watcher) mayHaveOldRows() bool {
 	return slices.ContainsFunc(w.Target.SchemaSQL, sqlfile.MayAddRows)
 }
 
 // passBacklog lets the relay send the dump's events, and forgets them if they would take the room of the orders' events.
 // A few stay, because the rules must also cope with what a service publishes at each start.
-func (w *watcher) passBacklog(ctx context.Context) error {
+func (w *Watcher) passBacklog(ctx context.Context) error {
 	if !w.mayHaveOldRows() {
 		return nil
 	}
 	count, changedAt := 0, time.Now()
-	err := w.await(ctx, outlook.FirstEventTime, func() (bool, error) {
+	err := w.Await(ctx, outlook.FirstEventTime, func() (bool, error) {
 		w.traffic.withLock(func() {
 			if n := w.traffic.messageCount; n > count+1 { // one message in a while is a heartbeat
 				changedAt = time.Now()
 			}
 			count = w.traffic.messageCount
 		})
-		return time.Since(changedAt) >= quietTime, nil
+		return time.Since(changedAt) >= QuietTime, nil
 	})
 	if err != nil || len(w.traffic.published()) < maxMessages/10 {
 		return err
 	}
-	commits, err := database.AllCommits(ctx, w.live.DB)
-	w.backlogEnd = backlogEnd{len(commits), w.live.Elapsed()}
+	commits, err := database.AllCommits(ctx, w.Live.DB)
+	w.backlogEnd = backlogEnd{len(commits), w.Live.Elapsed()}
 	w.traffic.withLock(func() {
 		w.traffic.messages = nil
 		clear(w.traffic.deliveriesByProgram)
@@ -59,20 +59,20 @@ func (w *watcher) passBacklog(ctx context.Context) error {
 	return err
 }
 
-func (w *watcher) callsAfterBacklog(program faults.Role) []footprint.Call {
-	return slices.DeleteFunc(w.live.CallsOf(program), func(c footprint.Call) bool { return c.At < w.backlogEnd.at })
+func (w *Watcher) callsAfterBacklog(program faults.Role) []footprint.Call {
+	return slices.DeleteFunc(w.Live.CallsOf(program), func(c footprint.Call) bool { return c.At < w.backlogEnd.at })
 }
 
 // mayHaveMetOldRow reports whether the last request may have failed because the dump has its row. Services answer that with
 // all kinds of status, so only those are ruled out that are about the login or the route.
-func (w *watcher) mayHaveMetOldRow() bool {
+func (w *Watcher) mayHaveMetOldRow() bool {
 	others := []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusUnsupportedMediaType, http.StatusTooManyRequests}
 	isAboutValues := w.wasLastCallAnswered && !slices.Contains(others, w.lastReply.Status)
 	return w.MayChangeRequest && isAboutValues && w.mayHaveOldRows()
 }
 
-// sendGivenOrFresh is [watcher.sendGiven], and tries new values in a refused request. The request keeps those that have worked.
-func (w *watcher) sendGivenOrFresh(ctx context.Context, o *trackedOrder, requests []*manifest.Request) (typed manifest.Request, refusal *target.TargetError, err error) {
+// sendGivenOrFresh is [Watcher.sendGiven], and tries new values in a refused request. The request keeps those that have worked.
+func (w *Watcher) sendGivenOrFresh(ctx context.Context, o *trackedOrder, requests []*manifest.Request) (typed manifest.Request, refusal *target.TargetError, err error) {
 	last, callCount := requests[len(requests)-1], len(w.callTimes)
 	refusal, err = w.sendGiven(ctx, o, requests)
 	isLastRefused := refusal != nil && len(w.callTimes) == callCount+len(requests)
@@ -92,7 +92,7 @@ func (w *watcher) sendGivenOrFresh(ctx context.Context, o *trackedOrder, request
 
 // tryAsTyped sends the request as it was typed, so that an error is about what the user knows. If the dump may have its row,
 // any new values will do to show that the request works.
-func (w *watcher) tryAsTyped(ctx context.Context, typed *manifest.Request, always, fields []request.Field) (firstErr error) {
+func (w *Watcher) tryAsTyped(ctx context.Context, typed *manifest.Request, always, fields []request.Field) (firstErr error) {
 	defer func() { w.isTypedRefused = false }()
 	for _, fresh := range combinations(fields) {
 		r := request.WithFresh(*typed, slices.Concat(always, fresh)...)
@@ -103,10 +103,10 @@ func (w *watcher) tryAsTyped(ctx context.Context, typed *manifest.Request, alway
 		if firstErr == nil && !w.mayHaveMetOldRow() {
 			return err
 		}
-		if firstErr = cmp.Or(firstErr, err); cmp.Or(ctx.Err(), w.live.Err()) != nil {
+		if firstErr = cmp.Or(firstErr, err); cmp.Or(ctx.Err(), w.Live.Err()) != nil {
 			break
 		}
-		w.isTypedRefused, w.commitDelay = true, quietTime // a service may answer each of these with the row that it has
+		w.isTypedRefused, w.commitDelay = true, QuietTime // a service may answer each of these with the row that it has
 	}
 	return firstErr
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -35,7 +35,7 @@ func (e exchange) save(name, rule string) {
 
 // bindVariables adds a rule for each variable of the request to the exchange that has its value. Among equally good
 // answers the last one counts.
-func (w *watcher) bindVariables(r *manifest.Request, earlier []exchange) *target.TargetError {
+func (w *Watcher) bindVariables(r *manifest.Request, earlier []exchange) *target.TargetError {
 	earlier = slices.Concat(w.setupExchanges, earlier)
 	var answers []infer.Answer
 	for _, e := range earlier {
@@ -48,7 +48,7 @@ func (w *watcher) bindVariables(r *manifest.Request, earlier []exchange) *target
 		switch i, field, ok := infer.SavedValue(name, answers); {
 		case ok:
 			earlier[i].save(name, field.Rule)
-		case slices.Contains(w.QuotedNames, name) && name != strings.ToUpper(name): // see [watcher.runSetup]
+		case slices.Contains(w.QuotedNames, name) && name != strings.ToUpper(name): // see [Watcher.runSetup]
 			*r = request.WithSaved(*r, map[string]string{name: "$" + name})
 		default:
 			return &target.TargetError{Stage: target.StageOrder, What: fmt.Sprintf("no earlier answer has a field that is named like $%s", name),

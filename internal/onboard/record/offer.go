@@ -1,0 +1,310 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
+	"github.com/outboxtest/outboxtest/internal/onboard/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/record/capture"
+	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+)
+
+// offer is one start of the service during a recording. While that lasts it never skips the clock, which would let a person's login expire.
+type offer struct {
+	*watch.Watcher
+	recorder *Recorder
+	seen     *activity
+	app      *target.Instance
+	end      context.CancelCauseFunc
+	// reading guards the connection to the database.
+	reading sync.Mutex
+	// openWrites counts the writes that are not printed yet. Their events wait for that.
+	openWrites       atomic.Int32
+	workersStartedAt time.Time
+	// workerLoadedAt is when a worker that has yet to subscribe was last seen at work.
+	workerLoadedAt time.Time
+	// hasRequests is true once the service may have got one. requestCount counts those of the clients, and reading guards it.
+	hasRequests  bool
+	requestCount int
+}
+
+// maxShownRequests limits the lines for a test suite. Reading a request's rows also takes longer with each one before it.
+const maxShownRequests = 100
+
+// offerToOwner lets the recorder's clients use the service.
+func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
+	ctx, end := context.WithCancelCause(ctx)
+	o := &offer{Watcher: w, recorder: r, seen: r.last.seen, app: w.Live.Instances.Get(faults.App.Instance(0)), end: end}
+	var waiting sync.WaitGroup
+	defer func() {
+		end(nil)
+		waiting.Wait()
+		o.withDatabase(ctx, nil) // a request may still be reading
+		o.noteProcesses()
+	}()
+	if err := o.startAll(ctx); err != nil {
+		return err
+	}
+	if w.List != nil {
+		return o.playList(ctx)
+	}
+	if err := o.open(ctx); err != nil {
+		return err
+	}
+	waiting.Go(func() { r.awaitEnd(ctx) })
+	warnOfLimit := sync.OnceFunc(func() { r.tell("record", "The recording is full. Further requests work, and are left out.") })
+	for !r.hasEnded.Load() {
+		if wait.Sleep(ctx, watch.PollInterval) != nil {
+			return context.Cause(ctx)
+		}
+		if err := w.Live.Err(); err != nil {
+			return err
+		}
+		o.noteSubscriptions()
+		if o.showEvents(); r.proxy.IsFull() {
+			warnOfLimit()
+		}
+	}
+	return o.finish(ctx)
+}
+
+// noteProcesses keeps what the proxies do not show.
+func (o *offer) noteProcesses() {
+	o.noteSubscriptions()
+	for _, process := range o.Live.Instances.All() {
+		ports, hasFinished := process.ListeningPorts(), strings.HasPrefix(process.Status().LastExitDescription, proc.State{Exited: true}.String())
+		o.seen.change(process.ID.Role, func(p *programActivity) {
+			p.listeningPorts, p.hasFinished = append(p.listeningPorts, ports...), hasFinished
+		})
+	}
+}
+
+func (o *offer) startAll(ctx context.Context) error {
+	r := o.recorder
+	if err := o.StartRoles(ctx, o.startWorkers); err != nil {
+		return err
+	}
+	o.noteProcesses()
+	o.seen.arePortsKnown.Store(true)
+	o.Live.BeginSchedule()
+	tables, err := o.ReadTables(ctx)
+	if err != nil {
+		return err
+	}
+	if r.last.lacksTables = len(tables) == 0 && !r.IsGiven(service.Schema.Key()); r.last.lacksTables {
+		return o.app.NewError(target.StageOrder, "has no tables", "")
+	}
+	o.ForgetMissingTable()
+	return nil
+}
+
+// playList takes the place of the clients.
+func (o *offer) playList(ctx context.Context) error {
+	o.hasRequests = true
+	err := o.SendList(ctx, func() { o.awaitRestart(ctx) })
+	if len(o.Found.Sent.LeftOut) > 0 && o.recorder.mayLackSTARTTLS(o.seen) {
+		o.recorder.last.lacksSTARTTLS = true
+		return watch.ErrStopped
+	}
+	if err != nil {
+		return err
+	}
+	return o.watchLateWork(ctx)
+}
+
+// open invites the clients, unless the service is already seen to lack something.
+func (o *offer) open(ctx context.Context) error {
+	r := o.recorder
+	if err := r.listen(cmp.Or(o.Target.App.Port, r.AppPort(), hints.LocalPort(r.options.Command), hints.UsualPort(o.Target.App.Start), service.UsualPort)); err != nil {
+		return err
+	}
+	if o.awaitRestart(ctx); len(r.options.Command) > 0 { // the command may read .env too
+		o.FinishDotenvReaders()
+	}
+	o.hasRequests = true
+	for _, x := range r.proxy.Attach(ctx, o) {
+		r.tell("record", "%s. It had another answer before the restart, so you may have to repeat it.", describeExchange(x))
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return r.invite(ctx)
+}
+
+// finish watches what follows from the last requests, unless the recording is of no use.
+func (o *offer) finish(ctx context.Context) error {
+	r := o.recorder
+	if r.last.unusable = o.explainUnusable(); r.last.unusable != nil || r.shouldRepeatCommand() {
+		return o.Live.Err()
+	}
+	return o.watchLateWork(ctx)
+}
+
+func (o *offer) watchLateWork(ctx context.Context) error {
+	if err := o.awaitLateWork(ctx); err != nil {
+		return err
+	}
+	o.awaitRestart(ctx)
+	o.Found.ServicesWithQueues = o.Live.Instances.ServicesWithQueues(ctx)
+	return cmp.Or(context.Cause(ctx), o.Live.Err())
+}
+
+func (o *offer) explainUnusable() error {
+	r := o.recorder
+	unusable := whyUnusable(r.proxy.Exchanges())
+	if unusable == nil {
+		return nil
+	}
+	exchanges := r.proxy.Exchanges()
+	o.reading.Lock()
+	defer o.reading.Unlock()
+	if len(exchanges) == 0 && o.requestCount > 0 {
+		return Error{fmt.Errorf("the service answered no request before its client gave up\n%s", o.app.LogTail())}
+	} else if len(exchanges) == 0 {
+		return Error{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port", r.proxy.Port)}
+	}
+	if i := slices.IndexFunc(exchanges, hasFailed); i >= 0 {
+		if advice := r.AdviceOnStub(o.Live.Instances.Attempts(), manifest.RoleApp); advice != "" {
+			unusable = errors.New("no write of the service has worked: " + advice)
+		}
+		return Error{fmt.Errorf("%w\n  The service answered %s.\n%s", unusable, describeExchange(exchanges[i]), o.app.LogTail())}
+	}
+	return Error{unusable}
+}
+
+// Dial implements [capture.Service].
+func (o *offer) Dial(ctx context.Context) (net.Conn, error) { return o.app.Dial(ctx) }
+
+// DialLike implements [capture.Service].
+func (o *offer) DialLike(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
+	return o.app.DialLike(ctx, a)
+}
+
+// CountChanges implements [capture.Service].
+func (o *offer) CountChanges() int { return o.app.CountChanges() }
+
+// Watch implements [capture.Service]. It prints the request, or ends this start if another might serve the request better.
+func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
+	if x.IsWrite() {
+		o.openWrites.Add(1)
+		defer o.openWrites.Add(-1)
+	}
+	x.AddSecretsTo(o.recorder.Secrets)
+	begin, writeCount := o.Live.Elapsed(), o.seen.of(manifest.RoleApp).writeCount
+	send()
+	if x.HasRows = o.seen.of(manifest.RoleApp).writeCount > writeCount; hasFailed(*x) {
+		_ = wait.Sleep(ctx, 3*watch.PollInterval) // a refused connection or the app's exit may be noticed after the answer
+	}
+	if o.awaitRestart(ctx); capture.IsAsset(*x) {
+		return
+	}
+	o.withDatabase(ctx, func() {
+		if (x.Status == 0 || hasFailed(*x)) && o.recorder.mayLackSTARTTLS(o.seen) {
+			o.recorder.last.lacksSTARTTLS = true
+			o.end(watch.ErrStopped)
+			return
+		}
+		if hasFailed(*x) && o.LacksTableOrDatabase() && !o.recorder.passesFailures {
+			o.recorder.last.hasFailedRequest = true
+			o.end(o.app.NewError(target.StageOrder, "failed at "+describeExchange(*x), ""))
+			return
+		}
+		o.showRequest(ctx, x, begin)
+	})
+}
+
+// showRequest also corrects [har.Exchange.HasRows] by the log of the database, which knows of rollbacks.
+func (o *offer) showRequest(ctx context.Context, x *har.Exchange, begin time.Duration) {
+	text := describeExchange(*x)
+	if o.requestCount++; o.requestCount > maxShownRequests {
+		if hasFailed(*x) || o.requestCount%maxShownRequests == 1 {
+			o.recorder.tell("request", "%s (number %d; the others are recorded without a line)", text, o.requestCount)
+		}
+		return
+	}
+	if x.MayWrite() {
+		rows := o.rowsSince(ctx, begin)
+		x.HasRows, text = rows != "", text+", "+cmp.Or(rows, "no rows")
+	}
+	o.recorder.tell("request", "%s", text)
+}
+
+// withDatabase waits for its turn, and calls use unless this start has ended.
+func (o *offer) withDatabase(ctx context.Context, use func()) {
+	o.reading.Lock()
+	defer o.reading.Unlock()
+	if ctx.Err() == nil {
+		use()
+	}
+}
+
+// hasFailed does not count a read without an answer, because a browser drops those when it leaves a page.
+func hasFailed(x har.Exchange) bool {
+	return x.Status >= http.StatusInternalServerError || x.Status == 0 && x.MayWrite()
+}
+
+// awaitRestart waits while [watch.Watcher.watchUnlessStopped] is about to end this start.
+func (o *offer) awaitRestart(ctx context.Context) {
+	for ctx.Err() == nil && o.NeedsAnotherStart() {
+		_ = wait.Sleep(ctx, watch.PollInterval) // the loop looks at the context
+	}
+}
+
+// rowsSince lists what the app has committed since that time, as in "insert orders, insert outbox".
+func (o *offer) rowsSince(ctx context.Context, begin time.Duration) string {
+	seen, err := o.Read(context.WithoutCancel(ctx), nil) // a cancelled query would close the connection
+	if err != nil {
+		return "unknown rows"
+	}
+	var rows []string
+	for _, c := range seen.Changes {
+		row := c.Kind + " " + infer.BareName(c.Definition.Name)
+		if c.At >= begin && c.Program == string(faults.App) && !slices.Contains(rows, row) {
+			rows = append(rows, row)
+		}
+	}
+	const maxListed = 6
+	if len(rows) > maxListed+1 {
+		rows = append(rows[:maxListed], fmt.Sprintf("and %d more", len(rows)-maxListed))
+	}
+	return strings.Join(rows, ", ")
+}
+
+// showEvents prints each event once, however often a relay tries to publish it.
+func (o *offer) showEvents() {
+	if o.openWrites.Load() > 0 || o.List != nil { // nobody follows a list as it is sent
+		return
+	}
+	for _, line := range o.seen.takeEventLines() {
+		o.recorder.tell("event", "%s", line)
+	}
+}
+
+func describeExchange(x har.Exchange) string {
+	name := x.Method + " " + service.WithoutTokens(x.URI)
+	switch x.Status {
+	case 0:
+		return name + ": no answer"
+	case http.StatusSwitchingProtocols:
+		return name + ": a WebSocket, whose messages are not recorded"
+	}
+	return fmt.Sprintf("%s: HTTP %d", name, x.Status)
+}

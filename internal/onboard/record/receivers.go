@@ -1,0 +1,149 @@
+package record
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/supply"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// This file gives a recording the mail servers and the HTTP receivers that its processes dial. While it lasts, each is a further
+// destination, because a broker may still appear. Only its end shows which is the first.
+
+// submissionPort is where most mail clients insist on STARTTLS.
+const submissionPort = 587
+
+// supplyReceivers adds all that one start has missed, and returns what was seen.
+func (r *Recorder) supplyReceivers(attempts []isolate.Attempt) (reasons []string) {
+	for _, a := range r.MissingReceivers(attempts) {
+		switch {
+		case r.Draft.Manifest.TLS:
+		case a.Protocol == isolate.ProtocolTLS:
+			reasons = append(reasons, r.OfferTLS(supply.DescribeHandshake(a.Addr())))
+		case a.Port == submissionPort:
+			reasons = append(reasons, r.OfferTLS("A mail server at "+a.Addr()+" offers STARTTLS."))
+		}
+		a = supply.WithLikelyProtocol(a)
+		if leadsToFirst := a.LedTo == "" && brokers.Kind(a.Protocol) == r.Destination().Kind; !leadsToFirst && a.Protocol != isolate.ProtocolTLS {
+			r.Draft.Note(r.PutDestination(a), "%s", supply.DescribeAttempt(a))
+			reasons = append(reasons, supply.DescribeAttempt(a))
+		}
+	}
+	return reasons
+}
+
+// mayLackSTARTTLS reports whether a mail server without TLS was dialed, and has got no mail.
+func (r *Recorder) mayLackSTARTTLS(seen *activity) bool {
+	m := r.Draft.Manifest
+	kindByServer := map[faults.Server]string{faults.Broker: m.Broker.Kind}
+	for name, d := range m.Destinations {
+		kindByServer[faults.DestinationNamed(name)] = d.Kind
+	}
+	for server, kind := range kindByServer {
+		if count, isDialed := seen.sentTo(server); isDialed && count == 0 && brokers.Of(kind).TakesMail {
+			return !m.TLS
+		}
+	}
+	return false
+}
+
+// useQueueAsBroker replaces a broker that only the folder names by a side service in which the service has a queue.
+func (r *Recorder) useQueueAsBroker(f *watch.Findings) (why string) {
+	a, mayTry := r.UntriedCache(f.Attempts)
+	if !mayTry || !slices.Contains(f.ServicesWithQueues, supply.SideServiceName(a)) {
+		return ""
+	}
+	r.TriedKinds = append(r.TriedKinds, brokers.Kind(a.Protocol))
+	r.SetKind(brokers.Kind(a.Protocol), supply.DescribeAttempt(a))
+	return "The service has a queue at " + a.Addr() + "."
+}
+
+// dropUndialedReceivers removes those that a client has only tried because its first choice was refused.
+func (r *Recorder) dropUndialedReceivers(attempts []isolate.Attempt) {
+	m := &r.Draft.Manifest
+	isDialed := func(name string) bool {
+		return slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.Addr() == m.Destinations[name].Address })
+	}
+	for name, d := range m.Destinations {
+		if d.Address != "" && !isDialed(name) {
+			delete(m.Destinations, name)
+			delete(r.Draft.Notes, draft.Key(faults.DestinationNamed(name)))
+		}
+	}
+}
+
+// chooseFirstDestination puts a receiver in the place of a broker that has carried nothing.
+func (r *Recorder) chooseFirstDestination(attempts []isolate.Attempt, seen *activity) {
+	m, name := &r.Draft.Manifest, r.mostUsedReceiver(seen)
+	if manifest.HasOwnConsumer(*m) {
+		name = r.destinationOfConsumer(seen)
+	}
+	if count, _ := seen.sentTo(faults.Broker); count > 0 || name == "" {
+		return
+	}
+	receiver := m.Destinations[name]
+	isOtherKindGiven := r.IsGiven(service.Broker.Key()) && receiver.Kind != m.Broker.Kind
+	if isOtherKindGiven || r.IsGiven(service.Topic.Key()) || !r.moveBrokerAside(attempts) {
+		return
+	}
+	delete(m.Destinations, name)
+	delete(r.Draft.Notes, draft.Key(faults.DestinationNamed(name)))
+	delete(r.Draft.Notes, "broker")
+	r.SetKind(brokers.Kind(receiver.Kind), fmt.Sprintf("The service spoke to %s at %s.", brokers.Of(receiver.Kind).DisplayName, supply.DescribeReceiver(receiver)))
+	m.Broker = receiver.Broker
+}
+
+// mostUsedReceiver returns "" if no further destination has got a message.
+func (r *Recorder) mostUsedReceiver(seen *activity) (best string) {
+	most := 0
+	for _, name := range manifest.DestinationNames(r.Draft.Manifest) {
+		if count, _ := seen.sentTo(faults.DestinationNamed(name)); count > most {
+			best, most = name, count
+		}
+	}
+	return best
+}
+
+// destinationOfConsumer returns the name of the HTTP receiver on whose port the only consumer listens, or "".
+func (r *Recorder) destinationOfConsumer(seen *activity) string {
+	for _, name := range manifest.DestinationNames(r.Draft.Manifest) {
+		d := r.Draft.Manifest.Destinations[name]
+		isItsPort := func(port int) bool { return strings.HasSuffix(d.Address, ":"+strconv.Itoa(port)) }
+		if brokers.Of(d.Kind).CallsConsumer && slices.ContainsFunc(seen.of(manifest.RoleConsumer).listeningPorts, isItsPort) {
+			return name
+		}
+	}
+	return ""
+}
+
+// moveBrokerAside keeps the broker within reach of the processes that connect to it. It reports whether that is possible.
+func (r *Recorder) moveBrokerAside(attempts []isolate.Attempt) bool {
+	uses := slices.DeleteFunc(slices.Clone(attempts), func(a isolate.Attempt) bool { return a.LedTo != isolate.LedToBroker })
+	switch m := &r.Draft.Manifest; {
+	case len(uses) == 0:
+	case service.BrokerPattern.MatchString(string((&draft.Draft{Manifest: *m}).Render(""))): // that variable would lead to the receiver
+		return false
+	case r.Destination().MayBeCache && r.SideServiceCommand(uses[0]) != nil:
+		for _, a := range uses {
+			if !slices.ContainsFunc(r.Caches, func(known isolate.Attempt) bool { return known.Port == a.Port }) {
+				r.Caches = append(r.Caches, a)
+			}
+		}
+	case slices.ContainsFunc(uses, func(a isolate.Attempt) bool { return a.Addr() != uses[0].Addr() }): // a destination has one address
+		return false
+	default:
+		key := r.PutDestination(uses[0])
+		m.Destinations[faults.Server(key).DestinationName()] = manifest.Destination{Broker: m.Broker, Address: uses[0].Addr()}
+		r.Draft.Note(key, "The service connected to this broker, and sent it no message.")
+	}
+	return true
+}

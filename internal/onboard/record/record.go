@@ -1,0 +1,368 @@
+// Package record is the stage of init that takes the owner's requests. It runs all processes meanwhile, and gives each the role that
+// fits what it did.
+package record
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/onboard/record/capture"
+	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
+	"github.com/outboxtest/outboxtest/internal/onboard/supply"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
+)
+
+// Options say who sends the requests of a recording, and where.
+type Options struct {
+	// Port replaces the service's usual port, unless it is 0.
+	Port int
+	// Command sends the requests, and ShowOutput gets each of its lines.
+	Command    []string
+	ShowOutput func(line string)
+	// AwaitEnter is used if there is no command. It returns an error when the input or the context has ended.
+	AwaitEnter func(context.Context) error
+}
+
+// Error is a reason for which nothing could be recorded, and which the user can remove.
+type Error struct{ error }
+
+// Recorder takes the requests of a service from its owner, or sends those of a list. One recording lasts through several starts of the service.
+type Recorder struct {
+	*supply.Supplier
+	options Options
+	session *session.Session
+	proxy   *capture.Proxy
+	command *proc.Process
+	// offerCount counts the starts that have got requests of this recording.
+	offerCount int
+	last       offerEnd
+	// passesFailures lets the clients see a failed request, because an earlier one has shown nothing that init could supply.
+	passesFailures bool
+	printing       sync.Mutex
+	// hasEnded means that no client sends any more. A later start only gets the recorded requests.
+	hasEnded       atomic.Bool
+	commandRepeats int
+	untriedRelays  []hints.Proposal
+
+	// These fields hold the result of [Recorder.Record].
+	exchanges   []har.Exchange
+	offeredPort int
+	found       *watch.Findings
+}
+
+// offerEnd says what has ended one start during a recording.
+type offerEnd struct {
+	lacksTables, lacksSTARTTLS, hasFailedRequest bool
+	// unusable says why the requests of a recording that has ended are of no use.
+	unusable error
+	seen     *activity
+}
+
+// New takes the service's port at once, if the folder names it. Call it after [service.Service.Propose], and close the result.
+func New(sup *supply.Supplier, o Options) (*Recorder, error) {
+	r := &Recorder{Supplier: sup, options: o}
+	if !r.NeedsOrder() {
+		r.DropKeysOfOrder()
+	}
+	if r.HasList() {
+		return r, nil
+	}
+	return r, r.listen(r.AppPort())
+}
+
+// listen takes the port at which the owner reaches a service that listens on appPort, which is 0 if it is not known yet.
+func (r *Recorder) listen(appPort int) (err error) {
+	port := cmp.Or(r.options.Port, r.App().PublishedPort, appPort)
+	if port == 0 || r.proxy != nil && r.proxy.Port == port {
+		return nil
+	}
+	r.Close()
+	if r.proxy, err = capture.Listen(port); err != nil {
+		return Error{fmt.Errorf("%w, or choose another port with --record-port", err)}
+	}
+	if r.options.Port == 0 && appPort != 0 && appPort != port { // the owner may run the service without its compose file
+		r.proxy.ListenIfFree(appPort)
+	}
+	return nil
+}
+
+// Close ends the command, and frees the port.
+func (r *Recorder) Close() {
+	if r.command != nil {
+		_ = r.command.Kill() // the guard ends what is left
+	}
+	if r.proxy != nil {
+		r.proxy.Close()
+		r.exchanges, r.offeredPort = r.proxy.Exchanges(), r.proxy.UsedPort()
+	}
+	r.command, r.proxy = nil, nil
+}
+
+// Sent returns those requests of the list that have worked in the last start, or else the recorded ones.
+func (r *Recorder) Sent() []manifest.Request {
+	if !r.HasList() {
+		return har.RequestsOf(r.exchanges)
+	}
+	return r.found.Sent.Requests()
+}
+
+// FailureWithoutRoute says what to do if no route of the requests can be judged.
+func (r *Recorder) FailureWithoutRoute() *diagnosis.Failure {
+	if r.last.seen.sentInAll() > 0 {
+		return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has an output that can be judged",
+			Fix: "remove the reasons above, or give a request that places an order with --request"}
+	}
+	return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has led to a message, a call or a mail",
+		Fix: "if another process publishes the events, give its command with --relay; " + fixWithoutBroker}
+}
+
+const fixWithoutBroker = "for a job queue that sends no message, give the request that adds a job as the first --request"
+
+// Exchanges returns the requests of [Recorder.Record], with the answers of its last start.
+func (r *Recorder) Exchanges() []har.Exchange { return r.exchanges }
+
+// OfferedPort returns the port at which the clients of [Recorder.Record] have reached the service.
+func (r *Recorder) OfferedPort() int { return r.offeredPort }
+
+// LastStart returns what the last start of [Recorder.Record] has shown, such as the refused connections. It has no keys of an order.
+func (r *Recorder) LastStart() *watch.Findings { return r.found }
+
+// Record takes the owner's requests, and frees the port. The draft then describes the processes and the servers with which those
+// requests work, and has no order. The findings are nil unless the service has failed.
+func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Findings, err error) {
+	r.session, r.untriedRelays, r.UntriedRelays = s, r.UntriedRelays, nil // no other process takes the place of one that fails
+	if !r.HasStarted {
+		r.PresumeSchema()
+	}
+	r.TakePortOfCommand()
+	if !r.Destination().IsAbsent { // the search for an order finds the worker
+		r.AddAllProcesses()
+	}
+	r.found, err = r.record(ctx, r.starterOn(s))
+	r.KeepPresumed()
+	r.UntriedRelays = r.untriedRelays
+	if failure := r.commandFailure(); failure != "" {
+		r.tell("record", "%s. Only the requests that have worked count.", failure)
+	}
+	if r.proxy != nil && r.proxy.UsedPort() != r.proxy.Port {
+		r.tell("record", "The requests went to port %d, so the service was offered there too.", r.proxy.UsedPort())
+	}
+	if r.Close(); err != nil {
+		return nil, err
+	}
+	found := r.found
+	if found.Setup != nil {
+		r.Draft.Manifest.Setup = found.Setup
+	}
+	if r.TakeServers(found); found.Failure != nil {
+		if r.SuggestRealAnswer(found); found.LogsDir != "" && r.maskLogs(found.LogsDir) != nil {
+			found.LogsDir = "" // so they are not kept
+		}
+		return found, nil
+	}
+	if found.WasStopped {
+		return nil, Error{errors.New("the service still lacks a server or a topic after many starts; name them with --broker-kind, --topic or --service")}
+	}
+	if r.Destination().IsAbsent {
+		return nil, r.last.unusable
+	}
+	found.Operations.LeftOut = slices.Concat(found.Sent.LeftOut, r.Plan.LeftOut)
+	r.NoteLeftOut(service.RequestsKey, found.Operations.LeftOut)
+	for _, name := range found.ServicesWithQueues {
+		r.Tell(service.LabelLeftOut, "The side service "+name+" may hold a job queue. Its jobs are not judged, because the consumers are tested on one broker.")
+	}
+	r.TakeConsumers(found)
+	r.dropUndialedReceivers(found.Attempts)
+	r.assignRoles(r.last.seen)
+	r.chooseFirstDestination(found.Attempts, r.last.seen)
+	r.ApplyEnv()
+	r.ListNotStarted()
+	return nil, r.last.unusable
+}
+
+func (r *Recorder) starterOn(s *session.Session) supply.Starter {
+	return func(ctx context.Context, o watch.Options) (*watch.Findings, error) {
+		r.last = offerEnd{seen: newActivity()}
+		o.Operate, o.OnTraffic = r.offerToOwner, r.last.seen.observe
+		o.ShouldStop = func(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
+			return r.ShouldRestart(attempts, uses) || r.lacksReceiver(attempts)
+		}
+		found, err := watch.BuildAndObserve(ctx, s, o)
+		if err != nil {
+			return nil, err
+		}
+		for i, a := range found.Attempts { // those of the failure have no role
+			found.Attempts[i].Role = cmp.Or(a.Role, found.FailedProgram)
+		}
+		found.Attempts = r.last.seen.withoutCallsToSelf(found.Attempts)
+		found.LacksTables = found.LacksTables || r.last.lacksTables
+		found.FailIfConsumerMissesTable()
+		if found.OtherPort == 0 && len(r.MissingReceivers(found.Attempts)) > 0 { // the service is not to blame for a refused call
+			found.Failure, found.WasStopped = nil, true
+		}
+		return found, nil
+	}
+}
+
+// lacksReceiver is false while the processes start, because one may dial a port on which it is about to listen.
+func (r *Recorder) lacksReceiver(attempts []isolate.Attempt) bool {
+	return r.last.seen.arePortsKnown.Load() && len(r.MissingReceivers(r.last.seen.withoutCallsToSelf(attempts))) > 0
+}
+
+// revise is the [supply.reviser] of a recording. It supplies all that it can at once, because the clients wait for each start.
+func (r *Recorder) revise(ctx context.Context, f *watch.Findings) (why string, err error) {
+	var reasons []string
+	if r.last.lacksSTARTTLS || !f.WasStopped && r.mayLackSTARTTLS(r.last.seen) {
+		reasons = append(reasons, r.OfferTLS("The service connected to a mail server that offered no TLS, and sent no mail."))
+	}
+	reasons = slices.Concat(reasons, r.FitFurtherTopics(f), r.supplyReceivers(f.Attempts))
+	switch {
+	case r.ShouldRestart(f.Attempts, f.Destinations), f.OtherPort != 0:
+		why, err = r.Revise(ctx, f)
+	case len(reasons) > 0:
+	case f.Failure == nil && !f.WasStopped:
+		if why = r.useQueueAsBroker(f); why == "" && r.last.unusable == nil {
+			why = r.addRelayToSilentService(r.untriedRelays, r.last.seen)
+		}
+		if r.SettleDotenv(f); why == "" && r.last.unusable == nil {
+			why = r.LeaveDotenv(f.DotenvReaders, f.Failure != nil)
+		}
+	default:
+		if why = r.moveFinishedProcess(f.FailedProgram, r.last.seen); why == "" {
+			why, err = r.Revise(ctx, f)
+		}
+	}
+	return strings.TrimSpace(strings.Join(append(reasons, why), " ")), err
+}
+
+// maskLogs hides the secrets that became known only after the processes had started.
+func (r *Recorder) maskLogs(dir string) error {
+	return filepath.WalkDir(dir, func(path string, file fs.DirEntry, err error) error {
+		if err != nil || !file.Type().IsRegular() {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(path, []byte(r.Secrets.Mask(string(text))), 0o600)
+	})
+}
+
+// record returns the findings of the last start.
+func (r *Recorder) record(ctx context.Context, start supply.Starter) (*watch.Findings, error) {
+	for {
+		found, err := r.StartAndRevise(ctx, start, r.revise, supply.MaxStarts+manifest.MaxDestinations)
+		switch {
+		case ctx.Err() != nil, err != nil:
+			return nil, cmp.Or(ctx.Err(), err)
+		case r.last.hasFailedRequest && !found.LacksTables && !r.passesFailures:
+			r.passesFailures = true
+			r.tell(service.LabelRetry, "The service seems to lack nothing that init can supply, so the recording goes on.")
+		case found.Failure == nil && r.shouldRepeatCommand():
+			r.tell(service.LabelRetry, "The command may have failed because the service was restarted, so it runs once more.")
+			r.proxy.Forget()
+			r.hasEnded.Store(false)
+			r.command, r.offerCount, r.commandRepeats = nil, 0, r.commandRepeats+1
+		default:
+			return found, nil
+		}
+	}
+}
+
+// shouldRepeatCommand may be true several times, because each run of the command may get as far as the next missing receiver.
+func (r *Recorder) shouldRepeatCommand() bool {
+	return r.commandFailure() != "" && r.offerCount > 1 && r.commandRepeats < manifest.MaxDestinations
+}
+
+// whyUnusable returns nil if a request may have changed something.
+func whyUnusable(exchanges []har.Exchange) error {
+	if slices.ContainsFunc(exchanges, func(x har.Exchange) bool { return x.MayWrite() && x.Status < http.StatusBadRequest }) {
+		return nil
+	}
+	return fmt.Errorf("none of the %d recorded requests is a write that worked; send one that changes something while you record", len(exchanges))
+}
+
+// tell may be called by several requests at once.
+func (r *Recorder) tell(label, format string, args ...any) {
+	r.printing.Lock()
+	defer r.printing.Unlock()
+	r.Tell(label, fmt.Sprintf(format, args...))
+}
+
+// invite says where the service is, and starts the command.
+func (r *Recorder) invite(ctx context.Context) (err error) {
+	switch r.offerCount++; {
+	case r.hasEnded.Load():
+	case r.offerCount > 1:
+		r.tell("record", "The service is back, and has got the earlier requests again. The recording goes on.")
+	case len(r.options.Command) == 0:
+		r.tell("record", "The service is at http://localhost:%d. Do all that should be tested, then press Enter here.", r.proxy.Port)
+	default:
+		r.tell("record", "The service is at http://localhost:%d until %s has ended.", r.proxy.Port, r.options.Command[0])
+		spec := proc.Spec{Name: "the command after --", Argv: r.options.Command, Guard: r.session.Guard, OnLine: r.showOutput}
+		// The command outlives this start of the service.
+		r.command, err = r.proxy.StartCommand(context.WithoutCancel(ctx), spec, r.Draft.Manifest.Isolate, r.session.RoleCommand)
+	}
+	if err != nil {
+		return Error{err}
+	}
+	return nil
+}
+
+func (r *Recorder) showOutput(line string) {
+	r.printing.Lock()
+	defer r.printing.Unlock()
+	r.options.ShowOutput(line)
+}
+
+// awaitEnd returns when the user has ended the recording, or the context has ended.
+func (r *Recorder) awaitEnd(ctx context.Context) {
+	if r.hasEnded.Load() {
+		return
+	}
+	defer func() { r.hasEnded.Store(ctx.Err() == nil) }()
+	if r.command != nil {
+		select {
+		case <-r.command.Done():
+		case <-ctx.Done():
+		}
+		return
+	}
+	for r.options.AwaitEnter(ctx) == nil {
+		unusable := whyUnusable(r.proxy.Exchanges())
+		if unusable == nil {
+			return
+		}
+		r.tell("record", "So far, %v. Then press Enter again, or give up with Ctrl-D.", unusable)
+	}
+}
+
+// commandFailure says how the command has failed, or returns "".
+func (r *Recorder) commandFailure() string {
+	if r.command == nil {
+		return ""
+	}
+	if state := r.command.State(); state.Exited && state.Code != 0 {
+		return fmt.Sprintf("%s has failed (%v)", r.options.Command[0], state)
+	}
+	return ""
+}

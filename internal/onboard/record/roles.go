@@ -1,0 +1,91 @@
+package record
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// This file runs all processes during a recording. Each begins as a consumer, because that role gives it proxies, a log and an exit
+// status of its own. In the end it gets the role that fits what it did.
+
+// addRelayToSilentService starts the likeliest relay that nothing deploys, if the requests have led to no message at all.
+func (r *Recorder) addRelayToSilentService(relays []hints.Proposal, seen *activity) (why string) {
+	running := slices.Clone(r.Sweepers)
+	for _, c := range manifest.StartedConsumers(r.Draft.Manifest) {
+		p, _ := r.ProcessOf(c.Key)
+		running = append(running, p)
+	}
+	i := slices.IndexFunc(relays, func(p hints.Proposal) bool { return !slices.ContainsFunc(running, hints.Deployed{Proposal: p}.Is) })
+	if i < 0 || seen.sentInAll() > 0 || !r.LacksRelayProcess() {
+		return ""
+	}
+	if why = r.UseAsRelay(relays[i]); relays[i].InactiveProfiles != nil { // the rest of its profile belongs to it
+		r.AddAllProcesses()
+	}
+	return why
+}
+
+// assignRoles leaves only those processes as consumers that have behaved as such. The one that has sent most becomes the relay.
+func (r *Recorder) assignRoles(seen *activity) {
+	others := slices.DeleteFunc(manifest.StartedConsumers(r.Draft.Manifest), func(c manifest.ConsumerProgram) bool { return r.staysConsumer(c, seen) })
+	slices.SortStableFunc(others, func(a, b manifest.ConsumerProgram) int {
+		return cmp.Or(seen.of(b.Key).sentCount-seen.of(a.Key).sentCount, seen.of(b.Key).writeCount-seen.of(a.Key).writeCount)
+	})
+	r.reviseProposedRelay(seen.of(manifest.RoleRelay), len(others) > 0 && seen.of(others[0].Key).sentCount > 0)
+	for _, c := range others {
+		r.MoveConsumer(c, seen.of(c.Key).sentCount > 0 || r.IsGivenConsumer(c.Key))
+	}
+}
+
+func (r *Recorder) staysConsumer(c manifest.ConsumerProgram, seen *activity) bool {
+	needsOwnImage := !seen.of(c.Key).hasFinished && !r.CanRunBeside(r.ProposedConsumers[c.Key])
+	switch p := seen.of(c.Key); {
+	case p.hasDeliveries, c.Database != nil: // no other role can have a database of its own
+		return true
+	// A process beside the publisher has neither a network nor an image of its own.
+	case p.sentCount == 0 && (seen.sharesPort(c.Key) || needsOwnImage):
+		return true
+	case !r.IsGivenConsumer(c.Key):
+		return p.hasSubscribed && p.sentCount == 0
+	case r.Draft.Manifest.CallsConsumer(), r.destinationOfConsumer(seen) != "":
+		return true
+	default:
+		return p.hasSubscribed || p.usesBroker && !r.IsCacheOnTrial()
+	}
+}
+
+// reviseProposedRelay frees the relay's role if only its name has given it to a process.
+func (r *Recorder) reviseProposedRelay(did programActivity, hasOtherSender bool) {
+	m, p := &r.Draft.Manifest, r.ProposedRelay
+	i := slices.IndexFunc(r.Folder.Deployed, func(d hints.Deployed) bool { return d.Is(p) })
+	switch onlyReceives := did.hasDeliveries && !did.hasPublished; {
+	case i < 0, len(r.GivenEnvByKey[manifest.RoleRelay]) > 0:
+	case onlyReceives && m.Relay.Every == 0 && m.Consumer == nil:
+		r.UseProposal(service.Relay, hints.Proposal{})
+		r.AddProcessAsConsumer(r.Folder.Deployed[i])
+	case did.sentCount == 0 && hasOtherSender:
+		r.UseProposal(service.Relay, hints.Proposal{})
+		r.PlaceProcess(p, false)
+	}
+}
+
+// moveFinishedProcess finds another place for a process that has exited with status 0, which a consumer must not do.
+func (r *Recorder) moveFinishedProcess(key string, seen *activity) (why string) {
+	for _, c := range manifest.StartedConsumers(r.Draft.Manifest) {
+		if c.Key != key || !seen.of(key).hasFinished || r.staysConsumer(c, seen) {
+			continue
+		}
+		isNamedAsRelay := slices.ContainsFunc(r.Folder.Relays, hints.Deployed{Proposal: r.ProposedConsumers[key]}.Is)
+		becomesRelay := r.LacksRelayProcess() && (isNamedAsRelay || r.IsGivenConsumer(key))
+		if r.MoveConsumer(c, becomesRelay); becomesRelay {
+			r.AssumePeriod()
+			return service.FlagName(key) + " has exited with status 0, so outboxtest runs it as a scheduler would."
+		}
+		return service.FlagName(key) + " has exited with status 0, so it runs once at each start."
+	}
+	return ""
+}

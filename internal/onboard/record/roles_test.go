@@ -1,0 +1,56 @@
+package record
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
+	"github.com/outboxtest/outboxtest/internal/onboard/supply"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/test/servicetest"
+)
+
+func TestAWorkerKeepsItsOwnNetworkIfTheRelayHasItsPort(t *testing.T) {
+	const key = "consumers.expirer"
+	for port, want := range map[int]bool{9090: true, 9091: false} {
+		in, seen := &Recorder{Supplier: supply.New(servicetest.Prepared(t, true, nil))}, newActivity()
+		in.ProposedConsumers[key] = hints.Proposal{Text: "expirer"}
+		seen.change(manifest.RoleRelay, func(p *programActivity) { p.listeningPorts = []int{9090} })
+		seen.change(key, func(p *programActivity) { p.listeningPorts = []int{port} })
+		if got := in.staysConsumer(manifest.ConsumerProgram{Key: key}, seen); got != want {
+			t.Errorf("on port %d, it stays a consumer: %t", port, got)
+		}
+	}
+}
+
+func TestAProcessWithAnotherImageNeverRunsBesideARole(t *testing.T) {
+	const project = `services:
+  api: {build: ., command: uvicorn shop:app, ports: ['8000:8000']}
+  reaper: {build: {context: ., dockerfile: %s}, command: python reap.py}`
+	for _, c := range []struct{ dockerfile, broker, want string }{
+		{"Dockerfile", "redis", "1 [] []"},
+		{"reaper.Dockerfile", "redis", "0 [reaper] []"},
+		{"reaper.Dockerfile", "smtp", "0 [] [reaper]"},
+	} {
+		in := &Recorder{Supplier: supply.New(servicetest.In(t, map[string]string{"compose.yaml": fmt.Sprintf(project, c.dockerfile), "Dockerfile": "FROM python", "reaper.Dockerfile": "FROM python"}))}
+		if _, err := in.UseImages(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		in.Propose()
+		if err := in.Set(service.Relay, "app"); err != nil {
+			t.Fatal(err)
+		}
+		in.Draft.Manifest.Broker.Kind = c.broker
+		in.Prepare(true)
+		in.AddAllProcesses()
+		in.assignRoles(newActivity())
+		in.Finish()
+		m := in.Draft.Manifest
+		if got := fmt.Sprint(len(m.App.Beside), slices.Sorted(maps.Keys(m.Consumers)), slices.Sorted(maps.Keys(m.NotStarted))); got != c.want {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package record
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// This file waits for the background processes of a recording: before its first request, and after its last.
+
+// startWorkers waits until each process has subscribed, or seems to be no consumer.
+func (o *offer) startWorkers(ctx context.Context) error {
+	o.workersStartedAt = time.Now()
+	if err := o.Live.Start(ctx, faults.Relay, faults.Consumer); err != nil {
+		return err
+	}
+	return o.Await(ctx, watch.EventPatience, func() (bool, error) {
+		o.noteSubscriptions()
+		return o.Target.CallsConsumer() || !slices.ContainsFunc(o.Consumers(), o.mayStillSubscribe), nil
+	})
+}
+
+// mayStillSubscribe expects a process to need a similar time to start as the app, which comes from the same repository.
+func (o *offer) mayStillSubscribe(c manifest.ConsumerProgram) bool {
+	switch p := o.seen.of(c.Key); {
+	case p.hasSubscribed:
+		return false
+	case p.usesBroker && o.recorder.IsGivenConsumer(c.Key) && !p.polls:
+		return true
+	case p.polls && !p.usesBroker:
+		return false
+	case !p.polls && proc.IsAnyAtWork(o.InstanceOf(c.Key).LocalPIDs()):
+		o.workerLoadedAt = time.Now()
+	}
+	return time.Since(o.workersStartedAt) < outlook.SettlingTime+3*o.AppStartTime || time.Since(o.workerLoadedAt) < watch.QuietTime
+}
+
+// noteSubscriptions takes the time only before the first message. A later subscription may have needed that message's topic.
+func (o *offer) noteSubscriptions() {
+	for _, c := range o.Consumers() {
+		if o.seen.of(c.Key).hasSubscribed || !o.InstanceOf(c.Key).HasSubscribed() {
+			continue
+		}
+		o.seen.change(c.Key, func(p *programActivity) { p.hasSubscribed = true })
+		if count, _ := o.seen.sentTo(faults.Broker); count == 0 || !o.hasRequests {
+			o.Found.Consumers[c.Key].TimeToSubscribe = time.Since(o.workersStartedAt)
+		}
+	}
+}
+
+// awaitLateWork lets a slow relay show where it sends. No client is left whose login could expire, so the clock may skip.
+func (o *offer) awaitLateWork(ctx context.Context) error {
+	o.OnProgress("waiting for what follows from the requests")
+	if err := o.awaitSilence(ctx); err != nil {
+		return err
+	}
+	begin, end, count := time.Now(), o.Live.Elapsed()+outlook.SlowestPollTime, o.seen.sentInAll()
+	err := o.Await(ctx, watch.EventPatience, func() (bool, error) {
+		o.showEvents()
+		if hasWaitedEnough := time.Since(begin) > watch.UsualPollTime && !o.mayHaveSlowSender(); hasWaitedEnough || o.Live.Elapsed() >= end {
+			return true, nil
+		}
+		return false, o.Live.SkipWhileIdle(ctx, min(end, o.Live.Elapsed()+time.Minute))
+	})
+	if err != nil || o.seen.sentInAll() == count {
+		return err
+	}
+	return o.awaitSilence(ctx)
+}
+
+// mayHaveSlowSender reports whether the service, or one of its processes that takes no deliveries, has sent nothing yet.
+func (o *offer) mayHaveSlowSender() bool {
+	return o.seen.sentInAll() == 0 || slices.ContainsFunc(service.RolesBesideApp(o.Target.Manifest), func(key string) bool {
+		p := o.seen.of(key)
+		return p.sentCount == 0 && !p.hasSubscribed
+	})
+}
+
+// awaitSilence waits until no message is sent. One in a while is a heartbeat.
+func (o *offer) awaitSilence(ctx context.Context) error {
+	count, changedAt := o.seen.sentInAll(), time.Now()
+	return o.Await(ctx, watch.EventPatience, func() (bool, error) {
+		if n := o.seen.sentInAll(); n > count+1 {
+			count, changedAt = n, time.Now()
+		}
+		o.showEvents()
+		return time.Since(changedAt) >= watch.QuietTime, nil
+	})
+}

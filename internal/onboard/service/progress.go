@@ -1,0 +1,10 @@
+package service
+
+import ()
+
+// These labels of [Service.Tell] are about one start of the service. All other lines stay true when it is started again.
+const (
+	LabelStep    = "watch"
+	LabelFailure = "failed"
+	LabelRetry   = "again"
+)

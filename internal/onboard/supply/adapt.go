@@ -1,0 +1,166 @@
+package supply
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+)
+
+// adapt gives the service one thing that it lacked in its last start. It returns why the service is started again, or an
+// empty string if there is nothing more to try.
+func (sup *Supplier) adapt(ctx context.Context, f *watch.Findings) (why string, err error) {
+	m := &sup.Draft.Manifest
+	if a, ok := sup.refusedDatabase(f.Attempts); ok {
+		return sup.changeDatabase(ctx, a)
+	}
+	if why := sup.whyServerNeedsTLS(f); why != "" {
+		return sup.OfferTLS(why), nil
+	}
+	if a, ok := sup.refusedDestination(f.Attempts, false); ok {
+		sup.SetKind(brokers.Kind(a.Protocol), DescribeAttempt(a))
+		sup.hasSeenBroker = true
+		return DescribeAttempt(a), nil
+	}
+	if why := sup.adaptToCache(f); why != "" {
+		return why, nil
+	}
+	if why := sup.addOwnDatabases(f); why != "" {
+		return why, nil
+	}
+	if sup.needsOtherTopics(f.Destinations) {
+		return sup.takeBroker(f), nil
+	}
+	if f.WasStopped {
+		sup.createsTopicsLate = true
+		return "The service was stopped for a missing topic, which it then created.", nil
+	}
+	if why := sup.adaptDestinations(f); why != "" || f.Failure == nil {
+		return why, nil
+	}
+	if f.SharesSubscription && sup.TriedConsumer != "" { // it competes with another process, which no setting changes
+		return "", nil
+	}
+	if f.BlurredGuest != "" {
+		return sup.watchGuestAgain(), nil
+	}
+	if f.HasRelayFinished {
+		sup.AssumePeriod()
+		return "The relay has exited with status 0, so outboxtest runs it as a scheduler would.", nil
+	}
+	if f.Failure.Step == diagnosis.Build {
+		return sup.adaptToFailedBuild(f), nil
+	}
+	if why := sup.takeSeenPort(f); why != "" {
+		return why, nil
+	}
+	if why, isCause := sup.tryNextConsumerSchema(f); isCause {
+		return why, nil
+	}
+	if len(f.LikelyTopics) > 0 {
+		m.Broker.Topics = append(m.Broker.Topics, f.LikelyTopics...)
+		why = "The service asked for the list of topics and published nothing. Its rows or its settings name " + strings.Join(f.LikelyTopics, ", ") + "."
+		sup.Draft.Note(service.Topic.Key(), "%s", why)
+		return why, nil
+	}
+	if why := sup.whyEventsMayNeedTLS(f); why != "" {
+		return sup.OfferTLS(why), nil
+	}
+	if why := sup.tryFinalDestination(f); why != "" {
+		return why, nil
+	}
+	if sup.hasNoEffectAsDeployed(f) && !f.LacksTables {
+		return "", nil
+	}
+	step := f.Failure.Step
+	// A process that connects only when it has work fails later than at its start.
+	mayLackVariables := slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase ||
+		step == diagnosis.Event && (!f.IsUnpolled || !m.Relay.InApp)
+	isSQLFileWrong := step == diagnosis.Schema && len(m.Schema.Run) == 0 && !m.Schema.ByApp
+	if mayLackVariables && !isSQLFileWrong && f.MissingTableError == "" && (!f.LacksTables || len(sup.UntriedSchemas) == 0) {
+		names := sup.AddAddressVariables()
+		if names = append(names, sup.AddVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"), len(names) == 0)...); len(names) > 0 {
+			return "It may need the variables " + strings.Join(names, ", ") + ".", nil
+		}
+		if sup.AddExampleVariables() {
+			return "It may need all variables of .env or its example.", nil
+		}
+	}
+	switch {
+	case f.LacksTables || step == diagnosis.Schema && !sup.IsGiven(service.Schema.Key()):
+		return sup.tryNextSchema(ctx, f)
+	case f.IsUnpolled && !sup.IsGiven(service.Relay.Key()):
+		return sup.TryNextRelay(), nil
+	}
+	return sup.tryOtherProcess(f), nil
+}
+
+// ShouldRestart reports whether [Supplier.adapt] would change something even if the service has not failed yet.
+func (sup *Supplier) ShouldRestart(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
+	if sup.serverInTLS(attempts) != "" {
+		return true
+	}
+	_, isOtherBroker := sup.refusedDestination(attempts, false)
+	_, lacksCache := sup.refusedCache(attempts)
+	_, isOtherDatabase := sup.refusedDatabase(attempts)
+	lacksServer := isOtherDatabase || isOtherBroker || lacksCache
+	return lacksServer || !sup.createsTopicsLate && sup.needsOtherTopics(uses)
+}
+
+// needsOtherTopics reports whether the broker has refused the service something that another key would provide.
+func (sup *Supplier) needsOtherTopics(uses brokerkey.Uses) bool {
+	return !sup.IsGiven(service.Topic.Key()) && slices.ContainsFunc(uses.Fit(sup.Draft.Manifest.Broker).Reasons, func(r brokerkey.Reason) bool { return r.IsRefusal })
+}
+
+// takeBroker sets the topics, exchanges or queues that the service has used, and returns what was seen.
+func (sup *Supplier) takeBroker(f *watch.Findings) string {
+	proposal := f.Destinations.Fit(sup.Draft.Manifest.Broker)
+	var why []string
+	for _, r := range proposal.Reasons {
+		why = append(why, strings.ToUpper(r.What[:1])+r.What[1:]+".")
+	}
+	if len(why) > 0 && !sup.IsGiven(service.Topic.Key()) {
+		sup.Draft.Manifest.Broker = proposal.Broker
+		sup.Draft.Notes["broker"] = append(sup.Draft.Notes["broker"], why...)
+	}
+	return strings.Join(why, " ")
+}
+
+// tryNextSchema asks the user if the folder suggests no other way to create the tables.
+func (sup *Supplier) tryNextSchema(ctx context.Context, f *watch.Findings) (why string, err error) {
+	if why := sup.UseNextSchema(); why != "" {
+		return why, nil
+	}
+	f.Failure.Fix = "the service needs its tables: give its SQL files in their order, or its migration command, with --schema"
+	if fix := service.FixForMissingSchema(cmp.Or(f.MissingTableError, f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"))); fix != "" {
+		f.Failure.Fix = "the service needs its schema: " + fix
+	}
+	if f.MissingTableError != "" {
+		f.Failure.Fix = fmt.Sprintf("%s answered %s, so %s", sup.Database().DisplayName, f.MissingTableError, f.Failure.Fix)
+	}
+	if sup.IsGiven(service.Schema.Key()) {
+		return "", nil
+	}
+	return sup.AskFor(ctx, service.Schema)
+}
+
+// hasRelayToTry reports whether nothing has polled the outbox, and the folder suggests another process that may.
+func (sup *Supplier) hasRelayToTry(f *watch.Findings) bool {
+	return f.IsUnpolled && len(sup.UntriedRelays) > 0 && !sup.IsGiven(service.Relay.Key())
+}
+
+// AskFor asks the user for a part. It returns why the service is started again, or "" without an answer.
+func (sup *Supplier) AskFor(ctx context.Context, part service.Part) (why string, err error) {
+	if err := sup.Ask(ctx, part); err != nil || !sup.IsGiven(part.Key()) {
+		return "", err
+	}
+	return "You have given --" + string(part) + ".", nil
+}

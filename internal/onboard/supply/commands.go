@@ -1,0 +1,94 @@
+package supply
+
+import (
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/onboard/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// watchGuestAgain changes no setting, because chance decides whether a delivery overtakes the answer to its publish.
+func (sup *Supplier) watchGuestAgain() (why string) {
+	const maxStarts = 3
+	if sup.blurredStarts++; sup.blurredStarts >= maxStarts {
+		return ""
+	}
+	return "The consumer and the relay worked at the same time. Another start may show them apart."
+}
+
+// takeSeenPort gives the failed program the port on which it has listened, and returns why.
+func (sup *Supplier) takeSeenPort(f *watch.Findings) (why string) {
+	switch m := &sup.Draft.Manifest; {
+	case f.OtherPort == 0:
+		return ""
+	case f.FailedProgram == manifest.RoleApp:
+		m.App.Port = f.OtherPort
+	case f.FailedProgram == manifest.RoleRelay:
+		m.Relay.Port = f.OtherPort
+	default:
+		sup.ChangeConsumer(f.FailedProgram, func(c *manifest.Consumer) { c.Port = f.OtherPort })
+	}
+	sup.Draft.Note(draft.Key(f.FailedProgram+".port"), "The process listened on this port.")
+	return fmt.Sprintf("%s listens on port %d.", f.FailedProgram, f.OtherPort)
+}
+
+// maxProposedStarts limits how many of the folder's commands are tried as the app.
+const maxProposedStarts = 3
+
+// failedStart is what the likeliest command has led to.
+type failedStart struct {
+	found  watch.Findings
+	broker manifest.Broker
+	schema hints.Schema
+}
+
+// tryNextStart replaces a proposed command that does not start. If none starts, it returns to the first and to its
+// failure, which is the one that the user can fix.
+func (sup *Supplier) tryNextStart(f *watch.Findings) (why string) {
+	m, starts := &sup.Draft.Manifest, sup.Folder.Starts
+	if isSettled := sup.IsGiven(service.Start.Key()) || sup.isFork; isSettled || !m.Isolate || len(starts) < 2 {
+		return ""
+	}
+	if sup.failedStartCount++; sup.failedStartCount == 1 {
+		sup.firstFailure = failedStart{*f, m.Broker, sup.ProposedSchema}
+	}
+	if sup.failedStartCount < min(len(starts), maxProposedStarts) {
+		next := starts[sup.failedStartCount]
+		clear(sup.FoundEnv)
+		sup.UseProposal(service.Start, next)
+		sup.FitToApp()
+		return fmt.Sprintf("%s has another command: %s", next.Source, next.Text)
+	}
+	sup.UseProposal(service.Start, starts[0])
+	if sup.FitToApp(); !sup.IsGiven(service.Schema.Key()) {
+		sup.UseSchema(sup.firstFailure.schema)
+	}
+	*f, m.Broker = sup.firstFailure.found, sup.firstFailure.broker
+	f.LogsDir = "" // the later starts have replaced those logs
+	return ""
+}
+
+// tryOtherProcess replaces the proposed process that has failed.
+func (sup *Supplier) tryOtherProcess(f *watch.Findings) (why string) {
+	hasRelayFailed := f.Failure.Step == diagnosis.Relay || f.FailedProgram == manifest.RoleRelay
+	switch {
+	case hasRelayFailed && f.HasRelayPublished: // it is the relay, and its end is the finding
+	case hasRelayFailed && !sup.IsGiven(service.Relay.Key()) && len(sup.UntriedRelays) > 0:
+		return sup.TryNextRelay()
+	case f.Failure.Step == diagnosis.App:
+		return sup.tryNextStart(f)
+	}
+	return ""
+}
+
+// adaptToFailedBuild first does without the rebuilds, which only save time.
+func (sup *Supplier) adaptToFailedBuild(f *watch.Findings) (why string) {
+	if !sup.DropRebuilds() {
+		return sup.tryNextStart(f)
+	}
+	return "A build step failed, so your Go binaries run as they are."
+}

@@ -1,0 +1,69 @@
+package supply
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+)
+
+// This file takes back what the first start has got only because most services need it.
+
+// Revise is [Supplier.adapt], and may also take back what was presumed.
+func (sup *Supplier) Revise(ctx context.Context, f *watch.Findings) (why string, err error) {
+	if why := cmp.Or(sup.SettleDotenv(f), sup.withdrawSchema(f), sup.distrustSkippedWait(f)); why != "" {
+		return why, nil
+	}
+	if sup.WatchesSchemaStep() && f.Failure != nil && f.HasMissedTable {
+		sup.NeedsSchemaStep = true
+		return "The service may use a table before it has created it, so it gets a start for its schema alone.", nil
+	}
+	if why, err = sup.adapt(ctx, f); why != "" || err != nil {
+		return why, err
+	}
+	if f.FailsOnEvents(f.FailedProgram) {
+		sup.SuggestRealAnswer(f)
+	}
+	if why := sup.withdrawAddresses(f); why != "" || sup.isFork && f.Failure != nil { // a process that is only tried may fail
+		return why, nil
+	}
+	return sup.LeaveDotenv(f.DotenvReaders, f.Failure != nil), nil
+}
+
+// withdrawSchema also acts after a start that has worked. The files may be older than the tables that the service would create, and
+// lack a constraint on which a verdict depends.
+func (sup *Supplier) withdrawSchema(f *watch.Findings) (why string) {
+	hasFailed := f.Failure != nil && (f.LacksTables || f.Failure.Step == diagnosis.Schema)
+	if !sup.IsSchemaPresumed || !hasFailed && !f.MayManageTables {
+		return ""
+	}
+	sup.ChooseSchema()
+	return "The service may create its own tables, so it gets an empty database."
+}
+
+// withdrawAddresses is the last thing to try for a service that does not start.
+func (sup *Supplier) withdrawAddresses(f *watch.Findings) (why string) {
+	if !sup.AreAddressesPresumed || f.Failure == nil || f.LacksTables {
+		return ""
+	}
+	isUnconnected := f.Failure.Step == diagnosis.Order && !f.HasReachedDatabase
+	if !isUnconnected && !slices.Contains([]string{diagnosis.App, diagnosis.Relay}, f.Failure.Step) {
+		return ""
+	}
+	sup.DropExample()
+	return "The service may work without the variables of the example."
+}
+
+// SettleDotenv decides whether .env stays with the programs that read it. It returns why the service is started again, or "".
+func (sup *Supplier) SettleDotenv(f *watch.Findings) (why string) {
+	switch {
+	case f.WasStopped:
+	case f.Failure == nil:
+		sup.ConfirmDotenv()
+	default:
+		return sup.ExportDotenvAgain(f.FailedProgram)
+	}
+	return ""
+}

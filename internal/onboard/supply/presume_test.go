@@ -1,0 +1,55 @@
+package supply
+
+import (
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+)
+
+func TestAPresumedSchemaYieldsToTheServicesOwn(t *testing.T) {
+	manages, lacks := watch.Findings{MayManageTables: true}, watch.Findings{LacksTables: true, Failure: &diagnosis.Failure{Step: diagnosis.Order}}
+	for name, c := range map[string]struct {
+		starts    []watch.Findings
+		fileCount int
+	}{
+		"it only uses the tables":    {[]watch.Findings{{}}, 1},
+		"it creates tables":          {[]watch.Findings{manages}, 0},
+		"it only checks the tables":  {[]watch.Findings{manages, lacks, manages}, 1},
+		"the file lacks a table":     {[]watch.Findings{lacks}, 0},
+		"the file cannot be applied": {[]watch.Findings{{Failure: &diagnosis.Failure{Step: diagnosis.Schema}}}, 0},
+	} {
+		in := preparedInit(t, true, map[string]string{"schema.sql": "CREATE TABLE orders (id int);"})
+		in.PresumeSchema()
+		for _, f := range c.starts {
+			adapted(t, in, &f)
+		}
+		if files := in.Draft.Manifest.Schema.Files; len(files) != c.fileCount {
+			t.Errorf("%s: the files are %v", name, files)
+		}
+	}
+}
+
+func TestAServiceThatNeverStartsIsTriedWithoutTheExample(t *testing.T) {
+	for step, want := range map[string]int{diagnosis.App: 0, diagnosis.Order: 1} {
+		in := preparedInit(t, true, map[string]string{".env.example": "DATABASE_URL=postgres://db/shop"})
+		in.PresumeAddresses()
+		if adapted(t, in, &watch.Findings{HasReachedDatabase: true, Failure: &diagnosis.Failure{Step: step}}); len(in.FoundEnv) != want {
+			t.Errorf("after a failure of the step %s, the variables are %v", step, in.FoundEnv)
+		}
+	}
+}
+
+func TestTheAppStartsForItsSchemaAloneOnlyIfItHasMissedATable(t *testing.T) {
+	for _, hasMissed := range []bool{false, true} {
+		in := preparedInit(t, true, nil)
+		if err := in.Set(service.Schema, "by app"); err != nil {
+			t.Fatal(err)
+		}
+		adapted(t, in, &watch.Findings{HasReachedDatabase: true, HasMissedTable: hasMissed, Failure: &diagnosis.Failure{Step: diagnosis.Event}})
+		if watched, err := in.Target(); err != nil || watched.Schema.ByApp != hasMissed || !in.Draft.Manifest.Schema.ByApp {
+			t.Errorf("missed %v: init watches %+v (%v), and writes %+v", hasMissed, watched.Schema, err, in.Draft.Manifest.Schema)
+		}
+	}
+}

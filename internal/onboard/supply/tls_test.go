@@ -1,0 +1,44 @@
+package supply
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+)
+
+func TestARefusedTLSHandshakeIsNamedUnlessABrokerIsUsed(t *testing.T) {
+	for want, attempts := range map[bool][]isolate.Attempt{true: nil, false: {{Protocol: "nats", LedTo: isolate.LedToBroker}}} {
+		f := &watch.Findings{Failure: &diagnosis.Failure{}, Attempts: attempts, RefusedTLS: []string{"hooks:443"}}
+		preparedInit(t, true, nil).explainRefusedTLS(f)
+		if strings.Contains(f.Failure.What, "hooks:443") != want || strings.Contains(f.Failure.Fix, "write tls: true") != want {
+			t.Errorf("with %v: got %+v", attempts, f.Failure)
+		}
+	}
+}
+
+func TestTLSIsSettledOnlyForAServiceThatNeedsIt(t *testing.T) {
+	https := []isolate.Attempt{{Host: "api", Port: 443, Protocol: isolate.ProtocolTLS}}
+	noEvent, refused := &diagnosis.Failure{Step: diagnosis.Event}, []string{"api:443"}
+	for name, c := range map[string]struct {
+		found watch.Findings
+		want  bool
+	}{
+		"a broker in TLS":                   {watch.Findings{Attempts: []isolate.Attempt{{Host: "mq", Port: 5671, Protocol: isolate.ProtocolTLS}}}, true},
+		"HTTPS and no event":                {watch.Findings{Attempts: https, Failure: noEvent, RefusedTLS: refused}, true},
+		"HTTPS of a service that works":     {watch.Findings{Attempts: https}, false},
+		"HTTPS beside a broker":             {watch.Findings{Attempts: append(https, isolate.Attempt{Protocol: "nats", LedTo: isolate.LedToBroker}), Failure: noEvent, RefusedTLS: refused}, false},
+		"a declined request, and a failure": {watch.Findings{Failure: noEvent, TlsSigns: diagnosis.TLSSigns{HasAsked: true}}, true},
+		"a declined request alone":          {watch.Findings{TlsSigns: diagnosis.TLSSigns{HasAsked: true}}, false},
+		"a migration's error":               {watch.Findings{Failure: &diagnosis.Failure{Step: diagnosis.Schema, What: "server does not support SSL"}}, true},
+		"a build's error":                   {watch.Findings{Failure: &diagnosis.Failure{Step: diagnosis.Build, What: "TLS handshake timeout"}}, false},
+	} {
+		in := preparedInit(t, true, nil)
+		_, err := in.adapt(t.Context(), &c.found)
+		if isSettled := in.Draft.Manifest.TLS && !in.IsTLSOnTrial; err != nil || isSettled != c.want {
+			t.Errorf("%s: tls is settled: %v (%v)", name, isSettled, err)
+		}
+	}
+}
