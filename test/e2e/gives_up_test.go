@@ -14,7 +14,7 @@ func TestASenderThatGivesUpMustLeaveATrace(t *testing.T) {
 	for name, violated := range map[string]string{"relay-gives-up-with-a-trace": "", "relay-gives-up-without-a-trace": properties.NoLostEvent} {
 		t.Run(name, func(t *testing.T) {
 			target := variation(t, name)
-			target.Limits.GivesUp = byRowID
+			target.Limits.GivesUp, target.Drain.Seconds = byRowID, 2 // the relay gives up only after its timeout
 			v, err := prepareRun(t, borrowSession(t), target).recheck(t.Context(), 0, parseScenario(t, sc))
 			wantViolated(t, v, err, strings.Fields(violated)...)
 			if violated != "" {

@@ -294,7 +294,7 @@ func violations(r *run) (all []report.Violation) {
 func wantViolated(t *testing.T, v triage.Trial, err error, want ...string) {
 	t.Helper()
 	hasVerdict := err == nil && v.AllFaultsFired() && v.Judgement.Verdict != properties.UnknownResult
-	if !hasVerdict || !violatesExactly(v, want) {
+	if !hasVerdict || !slices.Equal(triage.ViolatedProperties(v.Judgement), want) {
 		t.Errorf("%v: %s, violated %v, want %v: %v\n%s", v.Scenario.Faults, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), want, err, judgementText(v))
 	}
 }

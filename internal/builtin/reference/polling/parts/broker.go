@@ -9,12 +9,8 @@ import (
 	"time"
 )
 
-// ackTimeout is how long a publish waits for the broker's acknowledgement. Other clients than those of NATS, Redis and
-// RabbitMQ use longAckTimeout instead. They need the extra time to connect, or to look up the topic.
-const (
-	ackTimeout     = 250 * time.Millisecond
-	longAckTimeout = 3 * ackTimeout
-)
+// ackTimeout is how long a publish waits for the broker's acknowledgement. With a shorter one, a busy machine would cause duplicates.
+const ackTimeout = BatchTimeout * 3 / 4
 
 // ErrUnroutable means that no RabbitMQ queue or NATS stream received an event, so the event is not stored.
 var ErrUnroutable = errors.New("no queue or stream received the event")
@@ -40,8 +36,6 @@ type Broker struct {
 type publisher interface {
 	// publish returns nil after the broker has acknowledged that the event is stored.
 	publish(ctx context.Context, eventID string, data []byte) error
-	// publishTimeout is how long publish may take.
-	publishTimeout() time.Duration
 	// sendWithoutAck sends the event and does not wait for an acknowledgement.
 	sendWithoutAck(eventID string, data []byte) error
 	close()
@@ -55,11 +49,9 @@ func (send sendFunc) publish(ctx context.Context, eventID string, data []byte) e
 	return send(ctx, eventID, data)
 }
 
-func (sendFunc) publishTimeout() time.Duration { return longAckTimeout }
-
 // sendWithoutAck ignores the result, because the destination always answers.
 func (send sendFunc) sendWithoutAck(eventID string, data []byte) error {
-	ctx, cancel := context.WithTimeout(context.Background(), longAckTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), ackTimeout)
 	defer cancel()
 	_ = send(ctx, eventID, data)
 	return nil
@@ -122,7 +114,7 @@ func (b *Broker) Publish(ctx context.Context, eventID string, data []byte) error
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, p.publishTimeout())
+	ctx, cancel := context.WithTimeout(ctx, ackTimeout)
 	defer cancel()
 	err = p.publish(ctx, eventID, data)
 	switch _, isRefusal := errors.AsType[refusal](err); {
@@ -150,7 +142,7 @@ func (b *Broker) PublishAll(ctx context.Context, events []Event) (refused []stri
 	if !ok {
 		return nil, errors.New("this broker takes one event at a time")
 	}
-	ctx, cancel := context.WithTimeout(ctx, p.publishTimeout())
+	ctx, cancel := context.WithTimeout(ctx, ackTimeout)
 	defer cancel()
 	if refused, err = c.publishAll(ctx, events); err != nil {
 		return nil, fmt.Errorf("publish %d events: %w", len(events), err)

@@ -14,7 +14,7 @@ import (
 
 // BatchTimeout is the timeout for each batch of work on the database. The timeout also detects a connection that
 // died without reporting an error.
-const BatchTimeout = time.Second
+const BatchTimeout = 2 * time.Second
 
 // Database is a connection or a transaction.
 type Database interface {

@@ -51,7 +51,7 @@ func openKafka(url, topic string, settings *Broker) (*kafkaClient, error) {
 			// Idempotent writes are turned off, because an idempotent producer blocks until it knows whether Kafka
 			// stored the record. A relay that holds row locks cannot wait that long, and duplicates do no harm.
 			kgo.DisableIdempotentWrite(),
-			kgo.ProduceRequestTimeout(longAckTimeout),
+			kgo.ProduceRequestTimeout(ackTimeout),
 			kgo.RecordRetries(0)) // the relay tries again, at its next poll
 	}
 	if settings.WithoutAcks {
@@ -75,8 +75,6 @@ func (c *kafkaClient) sendWithoutAck(eventID string, data []byte) error {
 	c.client.Produce(context.Background(), c.newRecord(eventID, data), nil)
 	return nil
 }
-
-func (c *kafkaClient) publishTimeout() time.Duration { return longAckTimeout }
 
 func (c *kafkaClient) close() { c.client.Close() }
 

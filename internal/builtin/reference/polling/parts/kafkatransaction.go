@@ -77,7 +77,7 @@ func openKafkaTransactional() (*kafkaClient, error) {
 		// Each relay of each trial has its own transactional id.
 		kgo.TransactionalID(topic+" "+instanceName()),
 		kgo.TransactionTimeout(kafkaTransactionTimeout),
-		kgo.ProduceRequestTimeout(longAckTimeout),
+		kgo.ProduceRequestTimeout(ackTimeout),
 		kgo.AllowAutoTopicCreation())...)
 	if err != nil {
 		return nil, fmt.Errorf("make a client of Kafka: %w", err)

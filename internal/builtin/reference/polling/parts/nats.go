@@ -64,8 +64,6 @@ func (c *natsClient) sendWithoutAck(eventID string, data []byte) error {
 	return c.conn.PublishMsg(natsMessage(c.topic, eventID, data))
 }
 
-func (c *natsClient) publishTimeout() time.Duration { return ackTimeout }
-
 func (c *natsClient) close() { c.conn.Close() }
 
 func natsMessage(topic, eventID string, data []byte) *nats.Msg {

@@ -196,8 +196,6 @@ func (c *rabbitClient) dropSession() {
 	c.session = nil
 }
 
-func (c *rabbitClient) publishTimeout() time.Duration { return ackTimeout }
-
 func (c *rabbitClient) close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

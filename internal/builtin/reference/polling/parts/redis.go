@@ -29,7 +29,7 @@ type redisClient struct {
 
 // openRedis tries to connect once. If Redis is down, the first publish tries again.
 func openRedis(url, stream string) *redisClient {
-	ctx, cancel := context.WithTimeout(context.Background(), longAckTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), ackTimeout)
 	defer cancel()
 	c := &redisClient{url: url, stream: stream}
 	_, _ = c.do(ctx, "PING")
@@ -40,7 +40,7 @@ func (c *redisClient) withConn(ctx context.Context, use func(redis.Conn) error) 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.conn == nil || c.conn.Err() != nil {
-		conn, err := redis.DialURLContext(ctx, c.url, redis.DialReadTimeout(longAckTimeout), redis.DialWriteTimeout(longAckTimeout))
+		conn, err := redis.DialURLContext(ctx, c.url, redis.DialReadTimeout(ackTimeout), redis.DialWriteTimeout(ackTimeout))
 		if err != nil {
 			return fmt.Errorf("connect to Redis: %w", err)
 		}
@@ -78,8 +78,6 @@ func (c *redisClient) sendWithoutAck(eventID string, data []byte) error {
 		return errors.Join(conn.Send("XADD", c.stream, "*", EventIDHeader, eventID, redisBodyField, data), conn.Flush())
 	})
 }
-
-func (c *redisClient) publishTimeout() time.Duration { return ackTimeout }
 
 func (c *redisClient) close() {
 	c.mu.Lock()

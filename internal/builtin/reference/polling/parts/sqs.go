@@ -106,13 +106,11 @@ func (c sqsClient) publishAll(ctx context.Context, events []Event) (refused []st
 
 // sendWithoutAck publishes the event and ignores the response, because SQS always sends a response.
 func (c sqsClient) sendWithoutAck(eventID string, data []byte) error {
-	ctx, cancel := context.WithTimeout(context.Background(), c.publishTimeout())
+	ctx, cancel := context.WithTimeout(context.Background(), ackTimeout)
 	defer cancel()
 	_ = c.publish(ctx, eventID, data)
 	return nil
 }
-
-func (c sqsClient) publishTimeout() time.Duration { return longAckTimeout } // a publish sends to two queues
 
 func (c sqsClient) close() {}
 
