@@ -30,6 +30,8 @@ type (
 	Destination      = brokers.Kind        // the kind of a destination at which messages end
 	NamedDestination = history.Destination // one of several destinations
 	Source           = history.Source      // where the events for such a destination come from
+	LearnedHop       = history.LearnedHop  // what a fault-free trial has shown of a relay or a consumer
+	HopKind          = history.HopKind     // what such a hop does
 	DatabaseKind     = databases.Kind      // the kind of the trial's database
 	Answers          = brokers.Answers     // the ways in which a broker can answer a publish
 	Batch            = history.Batch       // messages that a broker confirms together

@@ -195,7 +195,7 @@ func BaselineOf(h []Event) *Baseline {
 	baseline := f.Baseline()
 	finder := eventpath.NewFinder(f.History)
 	baseline.Outbox, baseline.Cursor, baseline.ConsumerOutboxes = finder.Tables(), finder.Cursor(), finder.ConsumerOutboxes()
-	baseline.Sources = eventpath.Sources(h)
+	baseline.Sources, baseline.Hops = eventpath.Sources(h), finder.LearnedHops()
 	return baseline
 }
 

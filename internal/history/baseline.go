@@ -39,6 +39,8 @@ type Baseline struct {
 	Told bool `json:"told,omitempty"`
 	// Outbox names the tables on the path of an event. It is empty if the publisher changed no row of an order.
 	Outbox []string `json:"outbox,omitempty"`
+	// Hops are those after the request, in the order in which they begin.
+	Hops []LearnedHop `json:"hops,omitempty"`
 	// Cursor names the table in which the publisher keeps its position, if the outbox is a log.
 	Cursor string `json:"cursor,omitempty"`
 	// Sources is set only with several destinations.

@@ -87,6 +87,7 @@ func (b *Baselines) areAlike(one, other scenario.Scenario) bool {
 	}
 	withSameTime := *second
 	withSameTime.Later, withSameTime.Delivery = first.Later, first.Delivery // no two trials measure the same
+	withSameTime.Hops = first.Hops                                          // they decide nothing about what is due
 	return reflect.DeepEqual(*first, withSameTime)
 }
 

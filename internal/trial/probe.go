@@ -155,9 +155,9 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 		}
 		p.tables = tables
 	}
-	hop := eventpath.RelayHop
+	hop := history.RelayHop
 	if probe.Role == faults.Consumer {
-		hop = eventpath.ConsumerHop
+		hop = history.ConsumerHop
 	}
 	skip := func(table string) bool { return !probe.WithConsumer && p.tables.BelongsToOthers(hop, table) }
 	putOff, err := p.moveRows(ctx, &probe, skip)
@@ -183,7 +183,7 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 func (p *prober) moveRows(ctx context.Context, probe *history.Probe, skip func(table string) bool) (putOff []lease.Name, _ error) {
 	liveSince := recorder.Ask(p.Recorder, func(f *outlook.Fold, now time.Duration) time.Duration { return f.LiveSince(probe.Role, now) })
 	holdsEvents := func(table string) bool {
-		isOfConsumer := probe.Role == faults.Consumer || probe.WithConsumer && p.tables.IsUsedBy(eventpath.ConsumerHop, table)
+		isOfConsumer := probe.Role == faults.Consumer || probe.WithConsumer && p.tables.IsUsedBy(history.ConsumerHop, table)
 		return isOfConsumer || !p.Commits.IsAvailable || p.tables.MayHoldEvents(table)
 	}
 	var leased []database.LeasedRows

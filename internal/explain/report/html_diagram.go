@@ -7,7 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
-	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 // laneWidth is the width of one participant's column, here and in page.css. A step is 20 units high.
@@ -32,7 +32,7 @@ func newHTMLDiagram(r Result, s *story.Story) htmlDiagram {
 	for _, h := range r.Hops {
 		exists[string(h.Process.Base())] = true
 	}
-	isJobQueue := slices.ContainsFunc(r.Hops, func(h Hop) bool { return h.Kind == eventpath.HandlerHop })
+	isJobQueue := slices.ContainsFunc(r.Hops, func(h Hop) bool { return h.Kind == history.HandlerHop })
 	if len(r.Hops) > 0 && !isJobQueue {
 		exists[string(faults.Broker)] = true
 	}

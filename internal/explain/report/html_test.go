@@ -9,7 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
-	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -120,10 +120,10 @@ func TestOnlyWhatExistsHasALane(t *testing.T) {
 		step         story.Step
 		lanes, arrow string
 	}{
-		{[]Hop{{Kind: eventpath.RelayHop, Process: faults.App}}, story.Step{From: "app", To: "broker"}, "app postgres broker", "M30 10H150"},
-		{[]Hop{{Kind: eventpath.RelayHop, Process: faults.Relay}}, commit, "app postgres relay broker", "M30 10H90"},
-		{[]Hop{{Kind: eventpath.HandlerHop, Process: faults.Relay}}, commit, "app postgres relay", "M30 10H90"},
-		{[]Hop{{Kind: eventpath.ConsumerHop, Process: "consumers.billing"}}, commit, "app postgres broker consumer", "M30 10H90"},
+		{[]Hop{{Kind: history.RelayHop, Process: faults.App}}, story.Step{From: "app", To: "broker"}, "app postgres broker", "M30 10H150"},
+		{[]Hop{{Kind: history.RelayHop, Process: faults.Relay}}, commit, "app postgres relay broker", "M30 10H90"},
+		{[]Hop{{Kind: history.HandlerHop, Process: faults.Relay}}, commit, "app postgres relay", "M30 10H90"},
+		{[]Hop{{Kind: history.ConsumerHop, Process: "consumers.billing"}}, commit, "app postgres broker consumer", "M30 10H90"},
 		{nil, story.Step{From: "broker", To: "consumer"}, "app postgres broker consumer", "M150 10H210"},
 	} {
 		r := illustrated(0, 1, "text")

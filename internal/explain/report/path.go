@@ -5,17 +5,18 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 )
 
 // Hop is one piece of work that a process does for an event.
 type Hop struct {
 	// Name is the text by which a step or a violation refers to the hop.
-	Name    string            `json:"name"`
-	Kind    eventpath.HopKind `json:"kind"`
-	Process faults.Role       `json:"process"`
-	From    string            `json:"from"`
-	To      []string          `json:"to"`
+	Name    string          `json:"name"`
+	Kind    history.HopKind `json:"kind"`
+	Process faults.Role     `json:"process"`
+	From    string          `json:"from"`
+	To      []string        `json:"to"`
 	// Faults counts the exercised cells of all runs at this hop.
 	Faults map[faults.Kind]int `json:"faults,omitempty"`
 }

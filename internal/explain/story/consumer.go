@@ -32,7 +32,7 @@ func newConsumerChecks(t *orderTrace, v properties.Violation) consumerChecks {
 		t = t.withoutOtherConsumers(program)
 	}
 	c := consumerChecks{
-		hopChecks: newHopChecks(t, eventpath.ConsumerHop, faults.Consumer), name: v.Consumer, eventID: v.EventID,
+		hopChecks: newHopChecks(t, faults.Consumer), name: v.Consumer, eventID: v.EventID,
 		effectCount: history.CountEffects(t.ledgers.effects, v.EventID, v.Consumer),
 	}
 	for _, x := range t.exchanges {

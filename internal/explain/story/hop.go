@@ -13,6 +13,8 @@ import (
 type hopChecks struct {
 	trace *orderTrace
 	role  faults.Role
+	// learned is the hop as a fault-free trial has shown it.
+	learned history.LearnedHop
 	// seen is the hop as the failing trial shows it. Its outputs are attempts, and it has a settlement only if that has ended the work.
 	seen eventpath.Hop
 	// lacksOutput is false if the violation is known to be about something else.
@@ -21,8 +23,9 @@ type hopChecks struct {
 	firstFault *history.Event
 }
 
-func newHopChecks(t *orderTrace, kind eventpath.HopKind, role faults.Role) hopChecks {
-	return hopChecks{trace: t, role: role, seen: eventpath.Hop{Kind: kind, Process: role}, lacksOutput: true, firstFault: t.firstFault(role)}
+func newHopChecks(t *orderTrace, role faults.Role) hopChecks {
+	learned := history.HopOf(t.view.Trial, role)
+	return hopChecks{trace: t, role: role, learned: learned, seen: eventpath.Hop{Kind: learned.Kind, Process: role}, lacksOutput: true, firstFault: t.firstFault(role)}
 }
 
 func stepsOf(kind eventpath.Kind, list ...*history.Exchange) (steps []eventpath.Step) {

@@ -56,7 +56,7 @@ func TestAJobOnTheRowOfTheOrderIsAHopOfItsOwn(t *testing.T) {
 	for polled, want := range map[string]string{"orders": "[app relay relay]", "settings": "[app relay]"} {
 		s := orderForJob(polled).commit(appDB, "o1", "update orders", "insert outbox")
 		s.ask(relayDB, "select outbox", "").publish("o1", "").mark().read(history.Ledger{Name: history.LedgerCommits, Final: true, Commits: s.commits})
-		var kinds []eventpath.HopKind
+		var kinds []history.HopKind
 		for _, hop := range eventpath.Hops(eventpath.NewFinder(history.NewView(s.events)).Of("o1")) {
 			kinds = append(kinds, hop.Kind)
 		}

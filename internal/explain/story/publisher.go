@@ -23,7 +23,7 @@ type publisherChecks struct {
 }
 
 func newPublisherChecks(t *orderTrace) publisherChecks {
-	p := publisherChecks{hopChecks: newHopChecks(t, eventpath.RelayHop, t.view.Publisher())}
+	p := publisherChecks{hopChecks: newHopChecks(t, t.view.Publisher())}
 	outbox := eventpath.OutboxOf(t.view, eventpath.Hints{Tables: t.hop.tables})
 	p.outboxTables = outbox.PossibleTables(t.orderCommit)
 	holdsEvent := func(table string) bool { // without a path, the mark may also be in the order's own row
@@ -58,7 +58,19 @@ func (p publisherChecks) isLastUpdateMark() bool {
 	if len(p.outboxRowUpdates) == 0 || p.trace.hop.owesRow { // the mark is about another destination
 		return false
 	}
-	return p.trace.ledgers.nothingPending() || deletesRows(p.lastUpdate)
+	return p.trace.ledgers.nothingPending() || deletesRows(p.lastUpdate) || p.hasMarkedBesidePendingRows()
+}
+
+// hasMarkedBesidePendingRows reports whether the row has got the hop's usual mark, while other rows are still pending. The same statement
+// with other values may record a failure, so the pending query must also count fewer rows than there are missing events.
+func (p publisherChecks) hasMarkedBesidePendingRows() bool {
+	l, missingCount := p.trace.ledgers, int64(0)
+	for order, isCommitted := range l.isCommitted {
+		if isCommitted && !l.hasEvent(order) {
+			missingCount++
+		}
+	}
+	return l.pendingCount != nil && *l.pendingCount < missingCount && slices.Contains(p.learned.Marks, p.lastOutboxWriteOf(p.lastUpdate))
 }
 
 func deletesRows(tx history.Transaction) bool {

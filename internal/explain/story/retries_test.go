@@ -65,3 +65,25 @@ func TestARelayThatOutlastsTheOutageIsNotToldToRetryLonger(t *testing.T) {
 		expect(t, name, s.tell(properties.NoLostEvent, "", history.Lost), c.cause, c.phrase)
 	}
 }
+
+func TestTheLearnedMarkIsKnownBesideRowsThatAreStillPending(t *testing.T) {
+	const mark, failure = 1, 2
+	for name, c := range map[string]struct {
+		statement uint32
+		pending   int64
+		cause     string
+	}{
+		"the usual mark":                  {mark, 1, markedWithoutAck},
+		"another statement":               {failure, 1, "row-not-taken-up"},
+		"the same statement, and no mark": {mark, 2, "row-not-taken-up"},
+	} {
+		relay := history.LearnedHop{Kind: history.RelayHop, Role: faults.Relay, Marks: []uint32{mark}}
+		s := scriptAfterRun(history.Baseline{Outbox: []string{"outbox"}, Hops: []history.LearnedHop{relay}}).place("o1").place("o2")
+		s.send(relayBroker, history.WireHeld, history.Wire{Label: "publish", Order: "o1"}).fault(faults.Cut, relayBroker)
+		reply := len(s.events) + 1
+		s.commit(relayDB, "o1", "update outbox")
+		s.events[reply].Wire.SQL, s.events[reply].Wire.Write = c.statement, true
+		s.pending(c.pending).wait(time.Minute).ask(relayDB, "select outbox idle", "")
+		expect(t, name, s.tell(properties.NoLostEvent, "", history.Lost), c.cause, "")
+	}
+}

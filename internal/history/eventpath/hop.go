@@ -4,26 +4,15 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
-
-// HopKind says what a hop does, whichever process does it.
-type HopKind string
-
-// These constants are the kinds of hop.
-const (
-	AppHop      HopKind = "app"      // takes a request
-	RelayHop    HopKind = "relay"    // takes an outbox row, and hands its event on
-	HandlerHop  HopKind = "handler"  // takes an outbox row, and commits its effect
-	ConsumerHop HopKind = "consumer" // takes a delivery
-)
-
-// TakesRow reports whether the input of such a hop is a row of an outbox.
-func (k HopKind) TakesRow() bool { return k == RelayHop || k == HandlerHop }
 
 // Hop is one piece of work that a process does for a request. It takes an input, owes outputs, and then settles its input. One
-// hop's output is the next one's input. A request and its answer pass no proxy, so an [AppHop] has only outputs.
+// hop's output is the next one's input. A request and its answer pass no proxy, so an [history.AppHop] has only outputs.
 type Hop struct {
-	Kind    HopKind
+	Kind    history.HopKind
 	Process faults.Role
 	// Input has the claims or the deliveries. It is empty if the hop was not seen to read its row.
 	Input   []Step
@@ -61,13 +50,13 @@ func Hops(steps []Step) (hops []Hop) {
 }
 
 func newHop(s Step, isFirst bool) Hop {
-	h := Hop{Kind: RelayHop, Process: s.Last().Program()}
+	h := Hop{Kind: history.RelayHop, Process: s.Last().Program()}
 	isOutput := s.Kind != Claim && s.Kind != Mark
 	switch {
 	case s.Kind == Delivery, s.Kind == Effect && s.Last().Role() == faults.Consumer:
-		h.Kind = ConsumerHop
+		h.Kind = history.ConsumerHop
 	case isOutput && h.Process == faults.App && isFirst:
-		h.Kind = AppHop
+		h.Kind = history.AppHop
 	}
 	return h
 }
@@ -81,8 +70,8 @@ func (h *Hop) add(s Step) {
 	default:
 		h.Outputs = append(h.Outputs, s)
 	}
-	if s.Kind == Effect && h.Kind == RelayHop {
-		h.Kind = HandlerHop
+	if s.Kind == Effect && h.Kind == history.RelayHop {
+		h.Kind = history.HandlerHop
 	}
 }
 
@@ -103,14 +92,14 @@ func indexOfOwner(hops []Hop, s Step, later []Step) int {
 func (h Hop) continuesWith(s Step, later []Step) bool {
 	switch {
 	case s.Kind == Delivery:
-		return h.Kind == ConsumerHop
+		return h.Kind == history.ConsumerHop
 	case s.Kind == Claim:
 		return h.Kind.TakesRow() && len(h.Outputs) == 0
 	case s.Kind == Mark:
 		return h.Kind.TakesRow()
 	case h.Kind.TakesRow():
 		return len(h.Settlement) == 0
-	case s.Kind == Publish, s.Kind == Effect && h.Kind == AppHop:
+	case s.Kind == Publish, s.Kind == Effect && h.Kind == history.AppHop:
 		return !isMarkNext(h.Process, later) // a mark shows that the output was made from a row
 	}
 	return true
@@ -120,4 +109,30 @@ func (h Hop) continuesWith(s Step, later []Step) bool {
 func isMarkNext(process faults.Role, steps []Step) bool {
 	i := slices.IndexFunc(steps, func(s Step) bool { return s.Kind != Publish })
 	return i >= 0 && steps[i].Kind == Mark && steps[i].Last().Program() == process
+}
+
+// LearnedHops returns the hops that follow the first order's request, for the trials with faults.
+func (f *Finder) LearnedHops() (learned []history.LearnedHop) {
+	if len(f.traces) == 0 {
+		return nil
+	}
+	for _, h := range Hops(f.Of(f.traces[0].order)) {
+		if h.Kind != history.AppHop {
+			takes := writesOf(h.Input)
+			marks := slices.DeleteFunc(writesOf(h.Settlement), func(sql uint32) bool { return slices.Contains(takes, sql) })
+			learned = append(learned, history.LearnedHop{Kind: h.Kind, Role: h.Process.Base(), Marks: marks})
+		}
+	}
+	return learned
+}
+
+func writesOf(steps []Step) (fingerprints []uint32) {
+	for _, s := range steps {
+		for _, x := range s.Exchanges {
+			if x.Writes() && x.Answer.Wire.SQL != 0 && x.Kind != label.KindCommit {
+				fingerprints = lists.AppendNew(fingerprints, x.Answer.Wire.SQL)
+			}
+		}
+	}
+	return fingerprints
 }

@@ -168,7 +168,7 @@ func (o Outbox) isCounted(table string) bool { return history.NamesTable(o.hints
 // isUsedByPublisher leaves out the inserts, because an app that is also the relay inserts into all of its tables.
 func (o Outbox) isUsedByPublisher(table string) bool {
 	return slices.ContainsFunc(o.statements(), func(s statement) bool {
-		return s.hop == RelayHop && label.KindOf(s.label) != label.KindInsert && history.NamesTable(s.label, table)
+		return s.hop == history.RelayHop && label.KindOf(s.label) != label.KindInsert && history.NamesTable(s.label, table)
 	})
 }
 

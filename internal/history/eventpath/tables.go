@@ -9,18 +9,18 @@ import (
 )
 
 // HopTables says which kind of hop uses which table, in any history. It has more than the path's tables, because a lease or a
-// record of duplicates may be in another. [RelayHop] stands for the handlers too. Tables are named as by [history.TableIn].
+// record of duplicates may be in another. [history.RelayHop] stands for the handlers too. Tables are named as by [history.TableIn].
 type HopTables struct {
-	usersByTable  map[string][]HopKind
+	usersByTable  map[string][]history.HopKind
 	mayHoldEvents map[string]bool
 }
 
 // TablesOfHops reads the labels of the statements, and the commits, which also show what functions and triggers write. The
 // owners are the programs that have a database of their own.
 func TablesOfHops(v *history.View, commits []history.Commit, owners []string) HopTables {
-	t := HopTables{map[string][]HopKind{}, map[string]bool{}}
+	t := HopTables{map[string][]history.HopKind{}, map[string]bool{}}
 	for _, table := range v.Trial.KnownOutbox() {
-		t.addUser(RelayHop, table)
+		t.addUser(history.RelayHop, table)
 		t.mayHoldEvents[table] = true
 	}
 	for _, s := range statementsOf(v) {
@@ -52,23 +52,23 @@ func (t HopTables) addCommit(v *history.View, tx history.Transaction) {
 // addGuestOf gives a guest all tables of its process, so that no probe spares one by a guess about who uses it.
 func (t HopTables) addGuestOf(v *history.View, process faults.Role, table string) {
 	if history.GuestsOf(v.Trial).Runs(string(process), faults.Consumer) {
-		t.addUser(ConsumerHop, table)
+		t.addUser(history.ConsumerHop, table)
 	}
 }
 
-func (t HopTables) addUser(hop HopKind, table string) {
-	if hop != AppHop && !t.IsUsedBy(hop, table) { // a request waits for nothing in a table
+func (t HopTables) addUser(hop history.HopKind, table string) {
+	if hop != history.AppHop && !t.IsUsedBy(hop, table) { // a request waits for nothing in a table
 		t.usersByTable[table] = append(t.usersByTable[table], hop)
 	}
 }
 
-// IsUsedBy is always false for [AppHop].
-func (t HopTables) IsUsedBy(hop HopKind, table string) bool {
+// IsUsedBy is always false for [history.AppHop].
+func (t HopTables) IsUsedBy(hop history.HopKind, table string) bool {
 	return slices.Contains(t.usersByTable[table], hop)
 }
 
 // BelongsToOthers reports whether only another kind of hop uses the table.
-func (t HopTables) BelongsToOthers(hop HopKind, table string) bool {
+func (t HopTables) BelongsToOthers(hop history.HopKind, table string) bool {
 	return len(t.usersByTable[table]) > 0 && !t.IsUsedBy(hop, table)
 }
 
@@ -82,7 +82,7 @@ func (t HopTables) MayBeUsed(table string) bool {
 		return true
 	}
 	for other := range t.mayHoldEvents {
-		if t.IsUsedBy(RelayHop, other) {
+		if t.IsUsedBy(history.RelayHop, other) {
 			return false
 		}
 	}
@@ -90,18 +90,18 @@ func (t HopTables) MayBeUsed(table string) bool {
 }
 
 // hopOfRole gives all work of an app that also publishes to its relay, because a statement does not show which of them sent it.
-func hopOfRole(v *history.View, role faults.Role) HopKind {
+func hopOfRole(v *history.View, role faults.Role) history.HopKind {
 	switch role {
 	case v.Publisher():
-		return RelayHop
+		return history.RelayHop
 	case faults.Consumer:
-		return ConsumerHop
+		return history.ConsumerHop
 	}
-	return AppHop
+	return history.AppHop
 }
 
 type statement struct {
-	hop     HopKind
+	hop     history.HopKind
 	program faults.Role
 	label   string
 }

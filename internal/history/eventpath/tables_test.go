@@ -13,15 +13,15 @@ func TestATableBelongsToTheHopsThatUseIt(t *testing.T) {
 	}
 	for _, c := range []struct {
 		owners []string
-		hop    HopKind
+		hop    history.HopKind
 		table  string
 		want   bool
 	}{
-		{nil, RelayHop, "inbox", true},
-		{nil, ConsumerHop, "inbox", false},
-		{nil, RelayHop, "orders", false},
-		{nil, ConsumerHop, "jobs", false},
-		{[]string{"consumer"}, ConsumerHop, "jobs", true},
+		{nil, history.RelayHop, "inbox", true},
+		{nil, history.ConsumerHop, "inbox", false},
+		{nil, history.RelayHop, "orders", false},
+		{nil, history.ConsumerHop, "jobs", false},
+		{[]string{"consumer"}, history.ConsumerHop, "jobs", true},
 	} {
 		if got := TablesOfHops(history.NewView(events), nil, c.owners).BelongsToOthers(c.hop, c.table); got != c.want {
 			t.Errorf("%+v: got %v", c, got)

@@ -29,7 +29,7 @@ func (p probeRules) awaitDueTimes() (whyUnknown string) {
 			p.add(DueTime, d.what, first.at+cmp.Or(d.in, LongestRealWait)+p.Limits.deadlines(deadlinesAfterProbe))
 		}
 		if isOver := isNear && d.in > 0; !isOver && d.fix != "" && !p.Limits.Recheck {
-			whyUnknown = cmp.Or(whyUnknown, d.explain(p.role))
+			whyUnknown = cmp.Or(whyUnknown, d.explain(p.Role))
 		}
 	}
 	return whyUnknown
@@ -45,8 +45,8 @@ func (d dueTime) explain(role faults.Role) string {
 
 func (p probeRules) dueTimesInRows(first probe) (list []dueTime) {
 	// A relay that sleeps until a row is due, or whose rows could not be changed, needs the real time.
-	isUnnoticed := first.Refused != "" || p.relays.polls.lastLookAt <= first.at && !p.HasSilentConn(p.role)
-	mayBePending := p.kind.TakesRow() && p.mayBeOwing() && p.decidesVerdict()
+	isUnnoticed := first.Refused != "" || p.relays.polls.lastLookAt <= first.at && !p.HasSilentConn(p.Role)
+	mayBePending := p.Kind.TakesRow() && p.mayBeOwing() && p.decidesVerdict()
 	if mayBePending && isUnnoticed && first.Due > 0 {
 		list = append(list, dueTime{what: "a time in a row", in: first.Due})
 	}

@@ -5,16 +5,14 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
 
-// hop is the state of one [eventpath.Hop] during a wait: what it owes, and where its inputs are. The rule of waiting and the probes read
+// hop is the state of one [history.LearnedHop] during a wait: what it owes, and where its inputs are. The rule of waiting and the probes read
 // only this, so they treat an event that a relay owes like an effect that a consumer owes.
 type hop struct {
-	kind eventpath.HopKind
-	// role names the processes that do the hop.
-	role faults.Role
+	history.LearnedHop
 	owed *debts
 	// isSettled means that no input is left by the hop's own account, which last changed at inputsChangedAt.
 	isSettled       bool
@@ -46,14 +44,10 @@ func (f *Fold) hopOf(role faults.Role) hop {
 
 func (f *Fold) outboxHop() hop {
 	l := &f.ledgers
-	h := hop{
-		kind: eventpath.RelayHop, role: f.publisher, owed: &l.events, isSettled: l.isNothingPending(), inputsChangedAt: l.pendingChangedAt,
+	return hop{
+		LearnedHop: history.HopOf(f.head, f.publisher), owed: &l.events, isSettled: l.isNothingPending(), inputsChangedAt: l.pendingChangedAt,
 		statements: &f.relays.polls, lastOutputAt: f.relays.lastAcceptedAt, leastCrashLoop: connectTime, longestOutage: f.health.longestOutage,
 	}
-	if l.handlers.exist() {
-		h.kind = eventpath.HandlerHop
-	}
-	return h
 }
 
 // consumerHop stands for all consumers, because a broker's backlog need not have their names.
@@ -61,7 +55,7 @@ func (f *Fold) consumerHop() hop {
 	l := &f.ledgers
 	isSettled := l.isBacklogEmpty()
 	h := hop{
-		kind: eventpath.ConsumerHop, role: faults.Consumer, owed: &l.effects, isSettled: isSettled, inputsChangedAt: l.consumersChangedAt,
+		LearnedHop: history.HopOf(f.head, faults.Consumer), owed: &l.effects, isSettled: isSettled, inputsChangedAt: l.consumersChangedAt,
 		isInputHeld: !isSettled, mustClaimInput: l.mustBeClaimed(), wasInputForced: f.consumers.shortenedAckTimeout > 0,
 		statements: &f.consumers.statements, leastBudget: max(applyTime, 2*f.consumers.applyDelay), leastCrashLoop: stuckConsumerTime,
 	}
@@ -83,20 +77,20 @@ func (w waitRules) forHop(h hop) hopRules { return hopRules{w, h} }
 
 // reachesInputSince may lie in the future, because a process that is starting or connecting has not begun to use its time.
 func (w hopRules) reachesInputSince(budget time.Duration) time.Duration {
-	if !w.kind.TakesRow() {
+	if !w.Kind.TakesRow() {
 		return max(w.consumersAvailableSince(w.now), w.consumers.forcedRedeliveryAt)
 	}
-	since := max(w.health.atWorkSince(w.role), w.health.reconnectedSince(w.role, w.Limits.shorten(reconnectTime)))
+	since := max(w.health.atWorkSince(w.Role), w.health.reconnectedSince(w.Role, w.Limits.shorten(reconnectTime)))
 	// A new connection counts only at first, because a relay may open one for each poll.
 	if !w.Limits.Recheck && budget == w.Limits.TenDeadlines() {
-		since = max(since, min(w.health.lastOpenAt(w.role), w.progressAt()+connectTime-budget))
+		since = max(since, min(w.health.lastOpenAt(w.Role), w.progressAt()+connectTime-budget))
 	}
 	return since
 }
 
 // lastAcknowledgedAt returns 0 unless the hop has settled its last delivery. It may make the output only afterwards.
 func (h hop) lastAcknowledgedAt() time.Duration {
-	if h.kind.TakesRow() || !h.isSettled {
+	if h.Kind.TakesRow() || !h.isSettled {
 		return 0
 	}
 	return h.inputsChangedAt
@@ -106,12 +100,12 @@ func (h hop) lastAcknowledgedAt() time.Duration {
 // A restart would then show nothing about the outbox.
 func (w hopRules) whyNeverAtWork() string {
 	switch {
-	case w.health.wasHit(w.role) || w.now < max(w.calmSince(w.now), w.health.atWorkSince(w.role))+w.timeForFirstAnswer():
+	case w.health.wasHit(w.Role) || w.now < max(w.calmSince(w.now), w.health.atWorkSince(w.Role))+w.timeForFirstAnswer():
 		return ""
-	case !w.kind.TakesRow() && len(w.consumers.connsByInstance) == 0:
+	case !w.Kind.TakesRow() && len(w.consumers.connsByInstance) == 0:
 		return fmt.Sprintf("no consumer has connected to the %s through its proxy: the consumer is still starting (raise consumer.ready-within), "+
 			"or it does not use the address that the harness gave it", w.noun)
-	case w.kind.TakesRow() && !w.relays.wasAnsweredByPostgres:
+	case w.Kind.TakesRow() && !w.relays.wasAnsweredByPostgres:
 		return "no relay has talked to " + databases.Of(w.database).Noun + " through its proxy: the relay is still starting (raise relay.ready-within), " +
 			"or it does not use the addresses that the harness gave it"
 	}
@@ -120,7 +114,7 @@ func (w hopRules) whyNeverAtWork() string {
 
 // timeForFirstAnswer is longer once a process has connected, because a busy server may take its time over the login.
 func (w hopRules) timeForFirstAnswer() time.Duration {
-	if _, isAsking := w.relays.lastOpenRequest(faults.Postgres); isAsking && w.kind.TakesRow() {
+	if _, isAsking := w.relays.lastOpenRequest(faults.Postgres); isAsking && w.Kind.TakesRow() {
 		return max(w.Limits.Deadline.Time, min(connectTime, w.Limits.deadlines(deadlinesUntilProbe)))
 	}
 	return w.Limits.Deadline.Time

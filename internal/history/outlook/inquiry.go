@@ -113,7 +113,7 @@ func (f *Fold) inquire(o *Outlook, r *reasons, h hop) {
 	if len(h.owed.missing) == 0 {
 		return
 	}
-	w, role := waitRules{f, r}.forHop(h), h.role
+	w, role := waitRules{f, r}.forHop(h), h.Role
 	// A worker may connect only when it gets a job. If it has done so without faults, the extra order has to show whether it works.
 	whyAway := w.whyNeverAtWork()
 	if whyAway != "" && f.baseline == nil {
@@ -134,7 +134,7 @@ func (f *Fold) inquire(o *Outlook, r *reasons, h hop) {
 	case (next.Kind == history.ProbeOrder || f.Limits.Stated) && h.wasInputForced:
 		o.Step, o.Why = GiveUp, "the harness forced a redelivery before the consumer's acknowledgement timeout"
 	default:
-		next.Decided, next.WithConsumer = o.Decided, h.kind.TakesRow() && f.suspectsReceiver(q)
+		next.Decided, next.WithConsumer = o.Decided, h.Kind.TakesRow() && f.suspectsReceiver(q)
 		next.SparesLocks = next.Kind == history.ProbeTime && f.mayDeposeLivingLeader(role)
 		o.Step, o.Probe, o.Customer = Probe, next, f.ledgers.customerOf(h.owed.sortedMissing()[0])
 	}
@@ -146,13 +146,13 @@ func (w hopRules) awaitNextProbe(q *inquiry) (next history.Probe, whyMayStillCom
 	w.awaitRuns()
 	w.awaitRealTimers()
 	if q == nil {
-		if w.movesTimeEarly(w.role) {
+		if w.movesTimeEarly(w.Role) {
 			w.awaitMissing(1)
 		} else {
 			w.awaitMissing(deadlinesUntilProbe)
 			w.awaitRealTime()
 		}
-		return history.Probe{Kind: history.ProbeTime, Role: w.role, Moved: firstTimeStep}, ""
+		return history.Probe{Kind: history.ProbeTime, Role: w.Role, Moved: firstTimeStep}, ""
 	}
 	p := probeRules{w, q}
 	if q.find(history.ProbeOrder) == nil {
@@ -160,7 +160,7 @@ func (w hopRules) awaitNextProbe(q *inquiry) (next history.Probe, whyMayStillCom
 	} else {
 		next = p.afterExperiment()
 	}
-	w.addFor(Deadlines, w.role, w.backlogEnd(w.role))
+	w.addFor(Deadlines, w.Role, w.backlogEnd(w.Role))
 	// The rows must not grow much older while a time that no probe moves keeps the role from them: they might expire.
 	if len(q.lastRound()) > 0 && (next.Kind != history.ProbeTime || p.moved() >= LongestLease) {
 		whyMayStillCome = cmp.Or(p.awaitDueTimes(), p.whyLockMayEnd())
@@ -171,8 +171,8 @@ func (w hopRules) awaitNextProbe(q *inquiry) (next history.Probe, whyMayStillCom
 // awaitRealTimers waits for what no probe can bring forward. The clock cannot move for the publisher either while a consumer's message
 // waits for a timer of the broker.
 func (w hopRules) awaitRealTimers() {
-	w.add(DueTime, "the expiry of a key in the broker", w.brokerKeysEnd(w.role))
-	if w.kind.TakesRow() && w.Limits.awaitsUnstatedTimers() && w.Pace().mayRealTimerEnd() {
+	w.add(DueTime, "the expiry of a key in the broker", w.brokerKeysEnd(w.Role))
+	if w.Kind.TakesRow() && w.Limits.awaitsUnstatedTimers() && w.Pace().mayRealTimerEnd() {
 		next := w.forHop(w.consumerHop())
 		next.awaitHeldMessage(max(w.health.healthySince(w.now, false), next.owed.changedAt), w.timeForStuckConsumer())
 	}
@@ -182,29 +182,29 @@ func (w hopRules) awaitRealTimers() {
 func (p probeRules) afterTimeProbe() history.Probe {
 	// A role that crashes or makes progress after a probe gets its time again.
 	if max(p.health.healthySince(p.now, false), p.owed.changedAt) > p.lastProbe().at {
-		if p.awaitHealth(p.role); !p.movesTimeEarly(p.role) {
+		if p.awaitHealth(p.Role); !p.movesTimeEarly(p.Role) {
 			p.awaitMissing(deadlinesUntilProbe)
 		}
 	}
 	if step := p.nextTimeStep(); step > 0 {
-		return history.Probe{Kind: history.ProbeTime, Role: p.role, Moved: step}
+		return history.Probe{Kind: history.ProbeTime, Role: p.Role, Moved: step}
 	}
-	if p.movesTimeEarly(p.role) { // a consumer may pause before it returns a message, and giving up costs a trial
+	if p.movesTimeEarly(p.Role) { // a consumer may pause before it returns a message, and giving up costs a trial
 		p.awaitHeldMessage(p.beganAt, p.Limits.deadlines(deadlinesUntilProbe))
 	}
 	if at := p.lastAcknowledgedAt(); at > 0 {
-		p.addFor(Deadlines, p.role, at+p.budget(1))
+		p.addFor(Deadlines, p.Role, at+p.budget(1))
 	}
 	if p.maySubscribeLate() && !p.lastProbe().OnClock {
-		p.addFor(UnseenTimer, p.role, p.beganAt+slowTimerTime)
+		p.addFor(UnseenTimer, p.Role, p.beganAt+slowTimerTime)
 	}
-	return history.Probe{Kind: history.ProbeOrder, Role: p.role}
+	return history.Probe{Kind: history.ProbeOrder, Role: p.Role}
 }
 
 // maySubscribeLate is true in the trial that has yet to show how many subscriptions there are. An empty backlog may then lack one,
 // unless the broker knows them by the manifest's names.
 func (p probeRules) maySubscribeLate() bool {
-	if p.kind.TakesRow() || p.baseline != nil || p.Limits.HasFaults {
+	if p.Kind.TakesRow() || p.baseline != nil || p.Limits.HasFaults {
 		return false
 	}
 	isUnnamed := func(b history.Backlog) bool { return !slices.Contains(p.ledgers.consumers, b.Consumer) }
@@ -218,21 +218,21 @@ func (p probeRules) afterExperiment() (next history.Probe) {
 	switch passedAt, isSkipped := p.ledgers.overtakenAt(p.inquiry); {
 	case p.lastProbe().Kind == history.ProbeTime:
 		if step := p.nextTimeStep(); step > 0 {
-			next = history.Probe{Kind: history.ProbeTime, Role: p.role, Moved: step}
+			next = history.Probe{Kind: history.ProbeTime, Role: p.Role, Moved: step}
 		}
 	case p.lastProbe().Kind == history.ProbeRestart:
 		p.awaitReaction()
 		// The process that the probe has killed may have held a lease.
-		next = history.Probe{Kind: history.ProbeTime, Role: p.role, Moved: firstTimeStep}
+		next = history.Probe{Kind: history.ProbeTime, Role: p.Role, Moved: firstTimeStep}
 	case !isSkipped:
 		p.awaitReaction()
-		next = history.Probe{Kind: history.ProbeRestart, Role: p.role}
+		next = history.Probe{Kind: history.ProbeRestart, Role: p.Role}
 	default:
-		p.addFor(Deadlines, p.role, max(passedAt, p.health.lastStallEnd)+p.Limits.deadlines(1)) // the missing event may follow the newer one
+		p.addFor(Deadlines, p.Role, max(passedAt, p.health.lastStallEnd)+p.Limits.deadlines(1)) // the missing event may follow the newer one
 		// A worker that waits on a silent connection still has the event, while the other workers go on. And an elapse
 		// may have moved the row behind a time that the process keeps in memory, which real time never does.
 		if p.wasSilent || p.mayRememberTime {
-			next = history.Probe{Kind: history.ProbeRestart, Role: p.role}
+			next = history.Probe{Kind: history.ProbeRestart, Role: p.Role}
 		}
 	}
 	// The role has had its time before the extra order, so a role that does not recover from a probe has an outcome too.

@@ -13,13 +13,13 @@ import (
 // awaitMissing adds the reasons why the hop may still deliver by itself. The hop gets n delivery deadlines.
 func (w hopRules) awaitMissing(n int) {
 	w.awaitOpenTransactions(true)
-	w.addFor(Silence, w.role, w.calmSince(w.now)+w.Limits.shorten(w.health.timeToNoticeSilence(w.role)))
+	w.addFor(Silence, w.Role, w.calmSince(w.now)+w.Limits.shorten(w.health.timeToNoticeSilence(w.Role)))
 	if w.hasOutboxStayedEmpty(n) {
-		w.awaitHealth(w.role)
+		w.awaitHealth(w.Role)
 		return
 	}
 	w.awaitWork(n)
-	w.addFor(Backoff, w.role, w.backoffEnd(w.now, w.longestOutage))
+	w.addFor(Backoff, w.Role, w.backoffEnd(w.now, w.longestOutage))
 	if n == deadlinesUntilProbe {
 		w.awaitHeldMessage(w.progressAt(), w.timeForStuckConsumer())
 	}
@@ -27,13 +27,13 @@ func (w hopRules) awaitMissing(n int) {
 
 // awaitWork gives the hop n delivery deadlines, in time and in polls. It also serves after a probe.
 func (w hopRules) awaitWork(n int) {
-	w.awaitHealth(w.role)
+	w.awaitHealth(w.Role)
 	budget := w.budget(n)
 	end := w.budgetStart(budget) + budget
-	w.addFor(Deadlines, w.role, end)
-	if w.kind.TakesRow() {
-		w.addFor(Polls, w.role, w.pollsEnd(n))
-		w.addFor(OpenRequest, w.role, w.openRequestsEnd(end))
+	w.addFor(Deadlines, w.Role, end)
+	if w.Kind.TakesRow() {
+		w.addFor(Polls, w.Role, w.pollsEnd(n))
+		w.addFor(OpenRequest, w.Role, w.openRequestsEnd(end))
 	}
 }
 
@@ -57,7 +57,7 @@ func (w hopRules) pollsEnd(n int) time.Duration {
 	case deadlinesUntilProbe: // slow pollers need not make them all
 		return max(w.pollsDoneAt(since, polls), min(w.pollsDoneAt(since, n*polls), since+w.Limits.shorten(slowTimerTime)))
 	}
-	if since = max(since, w.health.atWorkSince(w.role)); w.relays.polls.countSince(since) >= n*polls {
+	if since = max(since, w.health.atWorkSince(w.Role)); w.relays.polls.countSince(since) >= n*polls {
 		return 0
 	}
 	return max(w.pollsDoneAt(since, polls), since+w.Limits.shorten(quietTime))
@@ -107,7 +107,7 @@ func (w waitRules) timeForStuckConsumer() time.Duration {
 // deadlines. One deadline is not enough for a proof, because such a query easily overlooks the rows that a dead relay
 // has claimed.
 func (w hopRules) hasOutboxStayedEmpty(n int) bool {
-	if !w.kind.TakesRow() || !w.isSettled {
+	if !w.Kind.TakesRow() || !w.isSettled {
 		return false
 	}
 	if _, isPublishing := w.relays.lastOpenRequest(faults.Broker); isPublishing {
@@ -117,7 +117,7 @@ func (w hopRules) hasOutboxStayedEmpty(n int) bool {
 	if w.Limits.Recheck && w.relays.polls.countSince(since) >= w.Limits.Deadline.Polls {
 		n = 1
 	}
-	return w.now >= since+w.Limits.deadlines(n) && w.now >= w.health.atWorkSince(w.role)+w.Limits.deadlines(1)
+	return w.now >= since+w.Limits.deadlines(n) && w.now >= w.health.atWorkSince(w.Role)+w.Limits.deadlines(1)
 }
 
 // isOverdue reports whether the hop owes an output, and has had one delivery deadline for it. A process that
@@ -128,17 +128,17 @@ func (w hopRules) isOverdue() bool {
 	}
 	// A relay may need many deadlines for a large workload. Only a probe shows that it has stopped making progress.
 	if w.Limits.HasBulk {
-		return w.openInquiry(w.role) != nil
+		return w.openInquiry(w.Role) != nil
 	}
-	return !w.health.isStarting(w.role) && w.now-max(w.calmSince(w.now), w.health.atWorkSince(w.role)) > w.Limits.Deadline.Time
+	return !w.health.isStarting(w.Role) && w.now-max(w.calmSince(w.now), w.health.atWorkSince(w.Role)) > w.Limits.Deadline.Time
 }
 
 // isPassedOver reports whether the hop has owed an event for ten deadlines, and has polled more than once in that time.
 func (w hopRules) isPassedOver() bool {
-	if !w.kind.TakesRow() || !w.isOverdue() || w.HasSilentConn(w.role) {
+	if !w.Kind.TakesRow() || !w.isOverdue() || w.HasSilentConn(w.Role) {
 		return false
 	}
-	since := max(w.calmSince(w.now), w.health.atWorkSince(w.role), w.owed.changedAt)
+	since := max(w.calmSince(w.now), w.health.atWorkSince(w.Role), w.owed.changedAt)
 	return w.now-since > w.Limits.TenDeadlines() && w.relays.polls.countSince(since) > 1
 }
 

@@ -164,7 +164,7 @@ func (w waitRules) awaitRuns() {
 // whyLockMayEnd returns a reason to give up if the runs end without a look at the tables, and the time has passed only in rows.
 // Schedulers often keep their lock in a file or a cache, and ignore one that is old.
 func (p probeRules) whyLockMayEnd() string {
-	if p.schedule == nil || !p.kind.TakesRow() || p.lastRound()[len(p.lastRound())-1].OnClock {
+	if p.schedule == nil || !p.Kind.TakesRow() || p.lastRound()[len(p.lastRound())-1].OnClock {
 		return ""
 	}
 	if p.schedule.lastAttemptAt <= p.beganAt || p.relays.polls.lastLookAt > p.beganAt {

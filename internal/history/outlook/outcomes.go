@@ -129,12 +129,12 @@ func (f *Fold) endOfWait(d *history.Drain) waitEnd {
 	end := waitEnd{at: d.Decided.At, hasOutcome: map[faults.Role]bool{}}
 	for _, h := range f.hops() {
 		if f.Limits.Rules != RulesVersion {
-			end.hasOutcome[h.role] = f.hasOutcomeInAnyVersion(h.role, d)
+			end.hasOutcome[h.Role] = f.hasOutcomeInAnyVersion(h.Role, d)
 			continue
 		}
 		o, r := Outlook{}, &reasons{now: d.Decided.At}
 		f.inquire(&o, r, h)
-		end.hasOutcome[h.role] = o.Step == Wait && r.isEmpty()
+		end.hasOutcome[h.Role] = o.Step == Wait && r.isEmpty()
 	}
 	return end
 }
@@ -195,7 +195,7 @@ func (v inquiryReview) mayHaveLongerTimer() bool {
 // after the restart. Without a pending query, this shows that the event is no longer pending.
 func (v inquiryReview) isBehindSlotPosition(item Item) bool {
 	restart := v.find(history.ProbeRestart)
-	readsSlot := v.fold.hopOf(v.probed).kind.TakesRow() && v.fold.ledgers.pending == nil && v.fold.relays.isStreaming()
+	readsSlot := v.fold.hopOf(v.probed).Kind.TakesRow() && v.fold.ledgers.pending == nil && v.fold.relays.isStreaming()
 	return readsSlot && restart != nil && v.fold.relays.streamedAtByOrder[item.Order] < restart.at
 }
 

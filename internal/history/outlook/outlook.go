@@ -82,6 +82,7 @@ type Question struct {
 type Fold struct {
 	Limits Limits
 
+	head      *history.Trial
 	publisher faults.Role
 	noun      brokers.Noun
 	database  databases.Kind
@@ -110,7 +111,7 @@ type Fold struct {
 // New returns the fold of an empty history. The function findOrder returns the token of the order that a value
 // names, or "". It may be nil for a finished history, in which the tokens stand in place of these values.
 func New(findOrder func(value string) string) *Fold {
-	return &Fold{publisher: faults.Relay, health: newHealth(), relays: newRelays(), ledgers: newLedgers(findOrder), consumers: newConsumers()}
+	return &Fold{head: &history.Trial{}, publisher: faults.Relay, health: newHealth(), relays: newRelays(), ledgers: newLedgers(findOrder), consumers: newConsumers()}
 }
 
 // Observe adds the next event of the history.
@@ -119,7 +120,7 @@ func (f *Fold) Observe(e *history.Event) {
 	f.idleness.observe(e, f)
 	switch {
 	case e.Trial != nil:
-		f.Limits, f.publisher, f.noun = LimitsOf(e.Trial), e.Trial.Publisher(), brokers.Of(e.Trial.Destination).Noun
+		f.head, f.Limits, f.publisher, f.noun = e.Trial, LimitsOf(e.Trial), e.Trial.Publisher(), brokers.Of(e.Trial.Destination).Noun
 		f.database, f.health.guests, f.consumers.guests = e.Trial.Database, e.Trial.Guests, e.Trial.Guests
 		f.schedule = newSchedule(e.Trial.Schedule)
 		f.ledgers.observeHeader(e.Trial)
@@ -189,7 +190,7 @@ func (f *Fold) Ask(q Question) Outlook {
 // is missing any more, it waits until the target has come to rest.
 func (f *Fold) decideVerdictWait(o *Outlook, r *reasons, q Question) {
 	for _, h := range f.hops() {
-		if !h.kind.TakesRow() && f.endlessDuplicate(q.Now)+f.endlessRequeue(q.Now) != "" {
+		if !h.Kind.TakesRow() && f.endlessDuplicate(q.Now)+f.endlessRequeue(q.Now) != "" {
 			return
 		}
 		if f.inquire(o, r, h); o.Step != Wait || !r.isEmpty() {

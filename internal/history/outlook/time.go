@@ -48,14 +48,14 @@ func (p probeRules) nextTimeStep() time.Duration {
 // or its lock files.
 func (p probeRules) isLookingForWork() bool {
 	last := p.lastProbe()
-	isScheduled := p.schedule != nil && p.kind.TakesRow() && last.OnClock
+	isScheduled := p.schedule != nil && p.Kind.TakesRow() && last.OnClock
 	hasKeys := slices.ContainsFunc(last.Services, func(s history.ServiceTimers) bool { return s.WasMoved && len(s.Expiries) > 0 })
 	mayLookElsewhere := hasKeys || p.mustClaimInput
 	mayHaveLease := mayLookElsewhere && p.moved() < LongestLease
 	return isScheduled || mayHaveLease || p.statements.lastLookAt > p.beganAt
 }
 
-func (p probeRules) isSilent() bool { return p.wasSilent || p.HasSilentConn(p.role) }
+func (p probeRules) isSilent() bool { return p.wasSilent || p.HasSilentConn(p.Role) }
 
 // decidesVerdict is false once the probes only look for the outcome of a violation. A role that an experiment has brought back to work
 // may need its time for the rest, which would otherwise count as stuck or lost.
@@ -83,10 +83,10 @@ func (l Limits) timeAfter(moved time.Duration) time.Duration {
 // awaitNextLook waits for a least time, and for a relay's next poll.
 func (p probeRules) awaitNextLook(since, least, mostForPoll time.Duration) {
 	end := since + least
-	if p.kind.TakesRow() {
+	if p.Kind.TakesRow() {
 		end = max(end, min(p.pollsDoneAt(since, 1), since+mostForPoll))
 	}
-	p.addFor(NextRound, p.role, end)
+	p.addFor(NextRound, p.Role, end)
 }
 
 // awaitRound waits until every periodic statement of the role has run, and the role has polled after that. One of
@@ -115,17 +115,17 @@ func (p probeRules) awaitUnseenTimers() {
 	if p.mustClaimInput && !p.lastProbe().OnClock {
 		wait = claimTime
 	}
-	since := max(p.health.healthySince(p.now, false), p.health.atWorkSince(p.role), p.owed.changedAt)
+	since := max(p.health.healthySince(p.now, false), p.health.atWorkSince(p.Role), p.owed.changedAt)
 	// The timer may have run just before a lease ended. Its next run may go to an earlier row, whose event is out already.
 	freeAt, period := p.lastLeaseEnd(), p.Limits.shorten(slowTimerTime)
 	freeAt = max(freeAt, min(p.lastOutputAt, freeAt+period))
-	p.addFor(UnseenTimer, p.role, max(since+p.Limits.shorten(wait), freeAt+period))
+	p.addFor(UnseenTimer, p.Role, max(since+p.Limits.shorten(wait), freeAt+period))
 }
 
 // lastLeaseEnd returns when a probe, or the expiry of a short key, may last have ended a lease, or 0.
 func (p probeRules) lastLeaseEnd() (at time.Duration) {
 	first := p.firstMove()
-	if first.HasTimePassed() || p.brokerKeyTime(p.role) > 0 {
+	if first.HasTimePassed() || p.brokerKeyTime(p.Role) > 0 {
 		at = p.lastProbe().at
 	}
 	for _, d := range p.dueTimesInServices(first) {

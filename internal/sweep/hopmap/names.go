@@ -38,9 +38,9 @@ func (n *namer) describe(h eventpath.Hop) report.Hop {
 
 func (n *namer) inputOf(h eventpath.Hop) string {
 	switch {
-	case h.Kind == eventpath.AppHop:
+	case h.Kind == history.AppHop:
 		return n.requests()
-	case h.Kind == eventpath.ConsumerHop:
+	case h.Kind == history.ConsumerHop:
 		return n.nameOf(faults.Broker)
 	case len(h.Input) > 0 && h.Input[0].Last().Kind == label.KindXLogData:
 		return "the database's log"

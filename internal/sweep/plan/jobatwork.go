@@ -15,7 +15,7 @@ func jobStartsOn(path []eventpath.Step, o Options) (starts history.Exchanges) {
 	for _, hop := range eventpath.Hops(path) {
 		switch {
 		case len(hop.Input) == 0:
-		case hop.Kind == eventpath.ConsumerHop && o.HasOwnConsumer:
+		case hop.Kind == history.ConsumerHop && o.HasOwnConsumer:
 			starts = append(starts, hop.Input[0].Last())
 		case hop.Kind.TakesRow() && hop.Input[0].Last().Kind != label.KindXLogData:
 			starts = append(starts, cmp.Or(lastChange(hop.Input), hop.Input[0].Last()))

@@ -69,13 +69,13 @@ func (d *cellBuilder) addSuspectOf(h eventpath.Hop) {
 	output, claim := h.Outputs[0].Last(), lastChange(h.Input)
 	isPublish := func(s eventpath.Step) bool { return s.Kind == eventpath.Publish }
 	switch {
-	case h.Kind == eventpath.AppHop && slices.ContainsFunc(h.Outputs, isPublish): // a dual write, in either order
+	case h.Kind == history.AppHop && slices.ContainsFunc(h.Outputs, isPublish): // a dual write, in either order
 		add(faults.Kill, output, output.ProcessedMoment(), rankSuspect)
-	case h.Kind == eventpath.ConsumerHop && h.SettlesFirst():
+	case h.Kind == history.ConsumerHop && h.SettlesFirst():
 		add(faults.Kill, output, faults.Before, rankSuspect)
-	case h.Kind == eventpath.RelayHop && !output.IsTwoWay(): // nobody confirms the publish, so it may even arrive after its mark
+	case h.Kind == history.RelayHop && !output.IsTwoWay(): // nobody confirms the publish, so it may even arrive after its mark
 		add(faults.Cut, output, faults.Before, rankSuspect)
-	case claim != nil && len(h.Settlement) == 0 && h.Kind == eventpath.RelayHop: // the claim is the mark
+	case claim != nil && len(h.Settlement) == 0 && h.Kind == history.RelayHop: // the claim is the mark
 		add(faults.Kill, claim, claim.ProcessedMoment(), rankSuspect)
 	case claim != nil: // the claim may never end
 		add(faults.Kill, claim, claim.ProcessedMoment(), rankLikely)
