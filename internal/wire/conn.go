@@ -45,6 +45,7 @@ type conn struct {
 	hasClientLastWord bool // the last bytes that arrived were the client's
 	hasServerSpoken   bool
 	skippedWhileQuiet time.Duration // how far the client's clock has skipped since the server's last bytes
+	serverSpokeAt     time.Time     // by the real clock
 	pollLimit         time.Duration // how long the server may hold a poll, or 0 for as long as the client asks
 	// clientBytes counts what the proxy has taken from the client and given out for it.
 	clientBytes byteCounts

@@ -39,7 +39,7 @@ func (c *conn) noteArrival(dir frame.Direction, length int) {
 	if c.hasClientLastWord = dir == frame.FromClient; c.hasClientLastWord {
 		c.clientBytes.received += uint64(length)
 	} else {
-		c.skippedWhileQuiet, c.hasServerSpoken = 0, true
+		c.skippedWhileQuiet, c.hasServerSpoken, c.serverSpokeAt = 0, true, time.Now()
 	}
 }
 
@@ -161,10 +161,19 @@ func (r *SkipRoom) limitBy(c *conn) {
 			r.limitSteps(pace.IdleTimeout / 2)
 		}
 		if pace.MaxQuiet > 0 && (c.hasClientLastWord || !pace.IsOnlyForRequests) {
-			r.Now, r.Usual = min(r.Now, max(0, pace.MaxQuiet-c.skippedWhileQuiet)), min(r.Usual, pace.MaxQuiet)
+			r.Now, r.Usual = min(r.Now, c.quietTimeLeft(pace)), min(r.Usual, pace.MaxQuiet)
 			r.HasLongPoll = r.HasLongPoll || pace.IsOnlyForRequests
 		}
 	}
+}
+
+// quietTimeLeft returns how much longer the client bears a quiet server. The real time between two heartbeats of the server counts too.
+func (c *conn) quietTimeLeft(pace frame.Pace) time.Duration {
+	limit := pace.MaxQuiet
+	if pace.Heartbeat != nil && time.Since(c.serverSpokeAt) > limit/3 {
+		limit = limit * 2 / 3
+	}
+	return max(0, limit-c.skippedWhileQuiet)
 }
 
 // NoteSkip tells the proxies that the clock has skipped. They send the heartbeats that the servers owe for that time.

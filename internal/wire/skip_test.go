@@ -119,3 +119,13 @@ func TestPollsAreShortOnlyWhileTheyHoldUpTheClock(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRealTimeSinceAHeartbeatShortensTheStep(t *testing.T) {
+	pace := frame.Pace{MaxQuiet: 45 * time.Minute, Heartbeat: pack("?beat")}
+	for quiet, want := range map[time.Duration]time.Duration{0: 40 * time.Minute, 20 * time.Minute: 25 * time.Minute} {
+		c := &conn{serverSpokeAt: time.Now().Add(-quiet), skippedWhileQuiet: 5 * time.Minute}
+		if got := c.quietTimeLeft(pace); got != want {
+			t.Errorf("after %v of real time the step is %v, want %v", quiet, got, want)
+		}
+	}
+}

@@ -36,12 +36,13 @@ func New() *Conversation {
 // Heartbeats reports whether the client has enabled heartbeats. Such a client notices a dead connection.
 func (c *Conversation) Heartbeats() bool { return c.heartbeatSeconds > 0 }
 
-// Pace implements [frame.Pacer]. A broker sends two heartbeats in each interval.
+// Pace implements [frame.Pacer]. No client gives up before a whole interval without a frame, and the proxy keeps a quarter of that
+// for the real time between two steps.
 func (c *Conversation) Pace() frame.Pace {
 	if c.closedByServer {
 		return frame.Pace{}
 	}
-	return frame.Pace{MaxQuiet: time.Duration(c.heartbeatSeconds) * time.Second / 2, Heartbeat: []byte{heartbeatFrame, 0, 0, 0, 0, 0, 0, frameEnd}}
+	return frame.Pace{MaxQuiet: time.Duration(c.heartbeatSeconds) * time.Second * 3 / 4, Heartbeat: []byte{heartbeatFrame, 0, 0, 0, 0, 0, 0, frameEnd}}
 }
 
 // Read decodes one frame. The returned slice is valid until the next Read of the same direction.
