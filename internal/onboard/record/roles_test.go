@@ -8,9 +8,9 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
+	"github.com/outboxtest/outboxtest/internal/onboard/service/servicetest"
 	"github.com/outboxtest/outboxtest/internal/onboard/supply"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/test/servicetest"
 )
 
 func TestAWorkerKeepsItsOwnNetworkIfTheRelayHasItsPort(t *testing.T) {

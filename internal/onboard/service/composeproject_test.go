@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/service/servicetest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/test/servicetest"
 )
 
 // composeProject returns a draft from the images of a project with two services, each with its own folder and database.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
+	"github.com/outboxtest/outboxtest/internal/onboard/service/servicetest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/test/servicetest"
 )
 
 func TestAnAddressKeepsItsParametersButNotItsServer(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
-	"github.com/outboxtest/outboxtest/test/servicetest"
+	"github.com/outboxtest/outboxtest/internal/onboard/service/servicetest"
 )
 
 func TestTheManifestRefersToTheSettingsAndHasNoneOfTheirValues(t *testing.T) {

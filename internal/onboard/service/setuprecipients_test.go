@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
-	"github.com/outboxtest/outboxtest/test/servicetest"
+	"github.com/outboxtest/outboxtest/internal/onboard/service/servicetest"
 )
 
 func TestASetupRequestGoesToTheProcessWhosePortItNames(t *testing.T) {

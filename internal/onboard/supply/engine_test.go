@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
-	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
@@ -91,16 +90,6 @@ func TestVariablesLeadToMySQL(t *testing.T) {
 	}
 	if got := hints.TemplateFor("SPRING_DATASOURCE_URL", databases.MySQLDialect, ""); got != "jdbc:mysql://{{.Database.Addr}}/{{.Database.Name}}" {
 		t.Errorf("Spring gets %s", got)
-	}
-}
-
-func TestMySQLSaysThatATableIsMissing(t *testing.T) {
-	const missing = "1146: Table 'db1.order' doesn't exist"
-	if !watch.saysTableIsMissing(missing) || watch.saysTableIsMissing("1062: Duplicate entry '1146: ' for key 'ref'") {
-		t.Error("the errors are not told apart")
-	}
-	if watch.unlessCreated(missing, map[string]*infer.Table{"`order`": nil}) != "" || watch.unlessCreated(missing, map[string]*infer.Table{"outbox": nil}) == "" {
-		t.Error("only the table that the error names may settle it")
 	}
 }
 

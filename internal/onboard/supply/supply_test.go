@@ -9,8 +9,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/service/servicetest"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
-	"github.com/outboxtest/outboxtest/test/servicetest"
 )
 
 func initIn(t *testing.T, files map[string]string) *Supplier {

@@ -52,3 +52,13 @@ func TestOnlyAnInsertWhoseRowExistsIsAConflict(t *testing.T) {
 		}
 	}
 }
+
+func TestMySQLSaysThatATableIsMissing(t *testing.T) {
+	const missing = "1146: Table 'db1.order' doesn't exist"
+	if !saysTableIsMissing(missing) || saysTableIsMissing("1062: Duplicate entry '1146: ' for key 'ref'") {
+		t.Error("the errors are not told apart")
+	}
+	if unlessCreated(missing, map[string]*infer.Table{"`order`": nil}) != "" || unlessCreated(missing, map[string]*infer.Table{"outbox": nil}) == "" {
+		t.Error("only the table that the error names may settle it")
+	}
+}
