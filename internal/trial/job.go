@@ -54,6 +54,8 @@ type Config struct {
 	ClockChoice *ClockChoice
 	// StartMonitor is shared by the jobs of a run. If the field is nil, the job has its own.
 	StartMonitor *StartMonitor
+	// UsualCommitStyle is shared by the jobs of a run. The field may be nil.
+	UsualCommitStyle *workload.UsualCommitStyle
 	// SharedSchema is shared by the jobs of a run. If the field is nil, the job runs the schema step itself.
 	SharedSchema *SharedSchema
 	// ClassArchives is shared by the jobs of a session. If the field is nil, a java command runs as it is given.
@@ -80,6 +82,7 @@ type Job struct {
 	cannotBeJudged  func([]properties.Event, Observations) bool
 	cannotConnect   func([]properties.Event, faults.Role) bool
 	commitStyle     *workload.CommitStyle
+	usualStyle      *workload.UsualCommitStyle
 	login           *LoginChoice
 	startMonitor    *StartMonitor
 	poolerObstacles *PoolerObstacles
@@ -112,7 +115,7 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	}
 	j := &Job{
 		launcher: launcher, eventReader: events, cannotBeJudged: c.CannotBeJudged, cannotConnect: c.CannotConnect,
-		commitStyle: workload.NewCommitStyle(), login: cmp.Or(c.Login, &LoginChoice{}), startMonitor: cmp.Or(c.StartMonitor, NewStartMonitor()),
+		commitStyle: workload.NewCommitStyle(), usualStyle: c.UsualCommitStyle, login: cmp.Or(c.Login, &LoginChoice{}), startMonitor: cmp.Or(c.StartMonitor, NewStartMonitor()),
 		poolerObstacles: cmp.Or(c.PoolerObstacles, &PoolerObstacles{}), clockChoice: cmp.Or(c.ClockChoice, &ClockChoice{}),
 	}
 	j.clockChoice.UseRealClock(cmp.Or(skipper.WhyTargetNeedsRealClock(c.Target), c.Stack.WhyTimeCannotSkip()))
@@ -184,6 +187,9 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	}
 	err = t.run(ctx, out.LogsDir)
 	out.OrdersFailedToOverlap = err == nil && t.workload.OrdersFailedToOverlap()
+	if err == nil && t.live == nil && !t.limits.HasFaults {
+		t.workload.NoteCommitStyle()
+	}
 	out.PlayedScenario, out.History = t.playedScenario(), t.finishHistory()
 	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
 	out.WasEventPassedOver, out.NeedsRealClock = t.drain.WasEventPassedOver, t.skipper.IsSpoiled()

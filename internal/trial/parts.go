@@ -173,7 +173,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.workload = workload.New(workload.Config{
 		AwaitAppRecovery: t.cluster.AwaitAppRecovery, AwaitWorkOfRequest: t.sender.restAndCount, Operations: l.Target.Operations, PublisherRole: l.PublisherRole(),
 		Scenario: t.scenario, Limits: t.limits, WaitForFirstPoll: t.options.WaitForFirstPoll || !t.limits.HasFaults || l.Target.Relay.Every > 0,
-		PendingQuery: l.Target.Pending, CommitStyle: j.commitStyle, Progress: progress, Drain: t.drain, OnWork: t.options.OnWork, DB: t.db, Board: t.proxyBoard,
+		PendingQuery: l.Target.Pending, CommitStyle: j.commitStyle, UsualCommitStyle: j.usualStyle, Progress: progress, Drain: t.drain, OnWork: t.options.OnWork, DB: t.db, Board: t.proxyBoard,
 		Instances: g, Health: t.health, Recorder: t.recorder, Ledgers: t.ledgers, Commits: t.commitLog, Connections: t.connections,
 	})
 	p := t.prober

@@ -28,6 +28,7 @@ func (e *PreparationError) Unwrap() error { return e.Err }
 // services, restores a state, deploys a connector, runs the setup, and creates the remaining components.
 // If the setup fails, out gets the setup's history.
 func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
+	savesSetup := t.useSharedSetup(out)
 	t.restoreTime()
 	if err := t.createResources(ctx); err != nil {
 		return err
@@ -42,16 +43,18 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	if err := t.restoreState(ctx); err != nil {
 		return err
 	}
-	t.prepareSaving(ctx)
+	isRestored := t.options.State != nil
+	hasPast := isRestored || len(t.launcher.Target.Setup) > 0 || j.used.mayPublish
+	if savesSetup = savesSetup && hasPast && !t.launcher.Target.Relay.Debezium.IsSet(); savesSetup || t.live != nil {
+		t.prepareSaving(ctx)
+	}
 	if t.launcher.Target.Relay.Debezium.IsSet() {
 		if err := j.runBeforeHistory(ctx, t, out, phaseDeployment); err != nil {
 			return &PreparationError{err}
 		}
 	}
-	isRestored := t.options.State != nil
-	hasPast := isRestored || len(t.launcher.Target.Setup) > 0 || j.used.mayPublish
 	if hasPast && !isRestored {
-		if err := t.watchSetup(ctx, func() error { return j.runSetup(ctx, t, out) }); err != nil {
+		if err := t.watchSetup(ctx, func() error { return j.runBeforeHistory(ctx, t, out, phaseSetup) }); err != nil {
 			return &PreparationError{err}
 		}
 	}
@@ -60,6 +63,9 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	}
 	if err := t.commitLog.Start(ctx); err != nil {
 		return err
+	}
+	if savesSetup && t.scenario.Sequences == 0 {
+		j.shareSetup(ctx, t)
 	}
 	// The history is still empty. The time so far must not count as the time that a role needs to start.
 	t.recorder.StartTime = t.recorder.Now()

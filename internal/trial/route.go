@@ -52,6 +52,7 @@ func (j *Job) executeRoute(ctx context.Context, s scenario.Scenario, baseline *p
 		target.Setup = append(slices.Clip(target.Setup), manifest.SetupStep{Request: login})
 	}
 	return j.withTarget(target, func(j *Job) (Outcome, error) {
+		j.usualStyle = nil
 		j.eventReader = manifest.ReaderWith(j.eventReader, r.Reader(route.Destination{Kind: brokers.Kind(j.launcher.Target.Broker.Kind)}, placed[0]))
 		for _, d := range j.launcher.Destinations {
 			d.EventReader = manifest.ReaderWith(d.EventReader, r.Reader(route.Destination{Name: d.Server.DestinationName(), Kind: d.Kind()}, placed[0]))

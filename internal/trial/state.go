@@ -35,7 +35,7 @@ func (s State) WithValues(saved map[string]string) *State {
 	return &s
 }
 
-// stateSaver remembers a live trial's last state, with which the next shares its unchanged parts.
+// stateSaver remembers a trial's last state, with which the next shares its unchanged parts.
 type stateSaver struct {
 	mu   sync.Mutex
 	last State
@@ -47,8 +47,10 @@ type stateSaver struct {
 
 // SaveState returns the present state, while the target goes on. Each database and each Redis is read at one moment of its own,
 // so call it when the target is quiet.
-func (l *Live) SaveState(ctx context.Context) (_ *State, err error) {
-	t, saver := l.trial, &l.trial.stateSaver
+func (l *Live) SaveState(ctx context.Context) (*State, error) { return l.trial.saveState(ctx) }
+
+func (t *trial) saveState(ctx context.Context) (_ *State, err error) {
+	saver := &t.stateSaver
 	saver.mu.Lock()
 	defer saver.mu.Unlock()
 	if saver.err != nil {
@@ -75,9 +77,6 @@ func (l *Live) SaveState(ctx context.Context) (_ *State, err error) {
 
 // prepareSaving needs databases to which the target has not written yet.
 func (t *trial) prepareSaving(ctx context.Context) {
-	if t.live == nil {
-		return
-	}
 	for _, db := range t.db.All() {
 		saver, err := database.NewSaver(ctx, t.launcher.Stack.Database, db, t.stateSaver.last.contentByOwner[db.Owner()])
 		if err != nil {
@@ -95,7 +94,7 @@ func (t *trial) watchSetup(ctx context.Context, run func() error) error {
 		run = func() error { return saver.Watch(ctx, inner) }
 	}
 	// Each trial deploys its connector, which creates the slot.
-	if err := run(); err != nil || t.live == nil || t.launcher.Target.Relay.Debezium.IsSet() {
+	if err := run(); err != nil || len(t.stateSaver.databases) == 0 || t.launcher.Target.Relay.Debezium.IsSet() {
 		return err
 	}
 	session, err := t.db.OpenSession(ctx)

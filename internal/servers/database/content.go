@@ -165,3 +165,13 @@ func withDumpPath(use func(path string) error) error {
 	}
 	return errors.Join(use(filepath.Join(dir, "dump.sql")), os.RemoveAll(dir))
 }
+
+// HasText reports whether a copied row contains the text.
+func (c *Content) HasText(text string) bool {
+	for _, rows := range c.rowsByTable {
+		if rows != nil && slices.ContainsFunc(rows.Chunks, func(chunk string) bool { return strings.Contains(chunk, text) }) {
+			return true
+		}
+	}
+	return false
+}

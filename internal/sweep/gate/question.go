@@ -79,11 +79,13 @@ func (q Question) fastOptions() trial.Options {
 		return o // it is expected to fail, and the other shortcuts can only show a pass
 	}
 	isPlanned := p.testsOneCell() || p == ForChain || p == ForIncident
-	o.MoveTimeEarly, o.SharedSetup = q.HasLease && isPlanned && !awaitsRetries(q.Scenario), q.SharedSetup
+	if !awaitsRetries(q.Scenario) {
+		o.MoveTimeEarly, o.SharedSetup = q.HasLease && isPlanned, q.SharedSetup
+	}
 	return o
 }
 
-// awaitsRetries reports whether the scenario has an outage whose backoff outlasts ten deadlines. An early move would save nothing
+// awaitsRetries reports whether the scenario has an outage whose backoff outlasts ten deadlines. A shortcut would save little
 // then, and a violation would need the whole outage again.
 func awaitsRetries(s scenario.Scenario) bool {
 	return len(s.Segments) == 0 && slices.ContainsFunc(s.Faults, func(f faults.Fault) bool { return f.Lasts.AwaitsRetries() })

@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/trial/workload"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -29,7 +30,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	broker := s.Stacks[0].Broker
 	descriptor := broker.Descriptor()
 	shared := trial.Config{
-		Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}, ClockChoice: &trial.ClockChoice{},
+		UsualCommitStyle: &workload.UsualCommitStyle{}, Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}, ClockChoice: &trial.ClockChoice{},
 		SharedSchema: s.watchedSchema.forTarget(target).result,
 	}
 	s.watchedSchema = watchedSchema{} // the migrations may change before the next run
@@ -73,7 +74,7 @@ func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.S
 	number := strings.TrimPrefix(filepath.Base(st.Dir()), "job-")
 	return trial.NewJob(ctx, trial.Config{
 		Target: target, Stack: st, Guard: s.Guard, SelfCommand: s.RoleCommand, LogsDir: s.Dir + "/logs-" + number, ConfigFilesDir: s.Dir + "/files-" + number,
-		Ports: s.ports, Login: shared.Login, StartMonitor: shared.StartMonitor, PoolerObstacles: shared.PoolerObstacles, ClockChoice: shared.ClockChoice,
+		Ports: s.ports, UsualCommitStyle: shared.UsualCommitStyle, Login: shared.Login, StartMonitor: shared.StartMonitor, PoolerObstacles: shared.PoolerObstacles, ClockChoice: shared.ClockChoice,
 		SharedSchema: shared.SharedSchema, ClassArchives: s.classArchives, Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
 		CannotConnect: symptom.CannotConnect, Log: s.Options.Stack.Log,
 	})

@@ -3,6 +3,7 @@ package workload
 import (
 	"cmp"
 	"slices"
+	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -35,6 +36,21 @@ type CommitStyle struct {
 
 // NewCommitStyle returns the style to assume before any order was seen: a plain COMMIT.
 func NewCommitStyle() *CommitStyle { return &CommitStyle{commitLabel: string(label.Commit)} }
+
+// UsualCommitStyle holds the style of a run's first fault-free order. A trial that begins with overlapping orders has no earlier order
+// to learn from, and would have to be repeated. The zero value is ready for use, and safe for concurrent use.
+type UsualCommitStyle struct{ style atomic.Pointer[CommitStyle] }
+
+// NoteCommitStyle follows a fault-free trial, after the ledgers were read for the last time.
+func (w *Workload) NoteCommitStyle() {
+	if w.UsualCommitStyle == nil || w.UsualCommitStyle.style.Load() != nil {
+		return
+	}
+	view := history.NewView(w.Recorder.History())
+	if style, found := w.commitHolder.findCommitStyle(view, view.Commits(), ""); found {
+		w.UsualCommitStyle.style.Store(&style)
+	}
+}
 
 // findCommitStyle finds out how the order was committed. If the parameter order is empty, findCommitStyle uses the
 // last order that was placed without a concurrent call and without a fault.

@@ -53,6 +53,9 @@ func (h *commitHolder) holdNextCommit(ctx context.Context, app faults.Instance, 
 	if err != nil {
 		return nil, err
 	}
+	if usual := h.UsualCommitStyle; usual != nil && *h.CommitStyle == *NewCommitStyle() {
+		*h.CommitStyle = *cmp.Or(usual.style.Load(), h.CommitStyle)
+	}
 	view := history.NewView(h.Recorder.History())
 	if seen, found := h.findCommitStyle(view, view.MatchCommitsToExchanges(commits), ""); found && !h.CommitStyle.isConfirmed {
 		*h.CommitStyle = seen

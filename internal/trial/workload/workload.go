@@ -45,8 +45,10 @@ type Config struct {
 	PendingQuery string
 	// CommitStyle is shared by all trials of a job. The workload updates it after observing how the app commits.
 	CommitStyle *CommitStyle
-	Progress    *Progress
-	Drain       DrainWaiter
+	// UsualCommitStyle is nil for a route, which is other code than the run's first order.
+	UsualCommitStyle *UsualCommitStyle
+	Progress         *Progress
+	Drain            DrainWaiter
 	// OnWork is told what remains of a long step, and how long that will probably take. The function may be nil.
 	OnWork func(what string, left time.Duration)
 
