@@ -4,6 +4,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
@@ -28,7 +29,7 @@ type (
 	Points      = report.Points
 	Quick       = report.Quick
 	Hop         = report.Hop
-	HopKind     = eventpath.HopKind // what a hop does, whichever process does it
+	HopKind     = history.HopKind // what a hop does, whichever process does it
 	PathStep    = report.PathStep
 	Operation   = report.Operation
 	Route       = report.Route

@@ -48,7 +48,7 @@ func (r *Run) recordingWorker(index int) Worker {
 	if r.Options.explores() {
 		return r.Worker(index)
 	}
-	return Worker{r, index, r.ShouldGiveUp}
+	return Worker{run: r, jobIndex: index, shouldGiveUp: r.ShouldGiveUp}
 }
 
 // errUnlessGivenUp returns nil for the error of a trial that the time budget has ended, and any other error unchanged.

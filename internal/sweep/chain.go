@@ -89,10 +89,13 @@ func (s *scheduler) runBlamedCell(ctx context.Context, w Worker, chain chainResu
 	if !chain.hasPassed {
 		s.queue.countChainFailure(c)
 	}
-	begin, purpose, blamed := time.Now(), gate.ForCell, chain.withViolationsOf(index)
-	if w.newTriager().ShowsNewCause(ctx, blamed) {
+	purpose, blamed := gate.ForCell, chain.withViolationsOf(index)
+	if w.needsProof(ctx, blamed) {
 		purpose = gate.ForNewBug
+	} else if s.settleIfProven(ctx, w, chain, index, c) { // another worker has just proven it
+		return nil
 	}
+	begin := time.Now()
 	t, err := w.executeFor(ctx, c.Scenario, purpose, trial.Options{})
 	if err != nil {
 		return fmt.Errorf("%s: %w", c, err)

@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // MaxTries is how often a trial is attempted while the servers fail.
@@ -37,7 +38,7 @@ func (w Worker) executeFor(ctx context.Context, s scenario.Scenario, p gate.Purp
 	}
 	t := trials[d.Index]
 	t.Judgement, t.HasUnprovenFailure = d.Judgement, d.Step == gate.SayUnknown
-	if d.Index > 0 && p == gate.ForCell && trials[0].IsShortened { // a replay would be the same as that first trial
+	if isLikeReplay := trials[0].HasReusedSetup || p == gate.ForCell && trials[0].IsShortened; d.Index > 0 && isLikeReplay {
 		t.Replays = triage.Replay{Properties: triage.ViolatedProperties(trials[0].Judgement), Took: time.Since(begin) / time.Duration(len(trials))}
 	}
 	switch {
@@ -65,7 +66,7 @@ func (w Worker) executeDecision(ctx context.Context, p gate.Purpose, d gate.Deci
 	}
 	t.IsWellKnown = t.IsShortened && r.Findings.AcceptsShortenedTrial(t.Trial, p == gate.ForExploring)
 	if t.IsWellKnown && p == gate.ForCell {
-		t.IsWellKnown = !w.newTriager().ShowsNewCause(ctx, t.Trial)
+		t.IsWellKnown = !w.needsProof(ctx, t.Trial)
 	}
 	if p == gate.ForRecording {
 		step := findFailedDoctorStep(r.Target, t.Trial)
@@ -80,7 +81,8 @@ func (r *Run) prepareRepeat(previous *triage.Trial, reason gate.Reason) {
 	if r.keepLogsIfViolated(previous); len(triage.ViolatedProperties(previous.Judgement)) == 0 {
 		previous.LogsDir = ""
 	}
-	if reason == gate.SharedSetup { // later trials would probably run twice too
+	hasOnlyWarned := previous.Judgement.Verdict == properties.Pass && !previous.TargetMisbehaved
+	if reason == gate.SharedSetup && !hasOnlyWarned { // later trials would probably run twice too
 		r.sharedSetup.Store(nil)
 	}
 }

@@ -71,7 +71,7 @@ func (p *incidentPlayer) play(ctx context.Context) error {
 		if confirmed, _ := r.Findings.FirstConfirmedStatus(); r.Budget.isUsedUp() || confirmed && r.Options.StopAtFirst {
 			return nil
 		}
-		if err := p.playCase(ctx, Worker{r, worker, r.ShouldGiveUp}, queue[i], recording.Run.Scenario); err != nil {
+		if err := p.playCase(ctx, Worker{run: r, jobIndex: worker, shouldGiveUp: r.ShouldGiveUp}, queue[i], recording.Run.Scenario); err != nil {
 			return errUnlessGivenUp(fmt.Errorf("the incident %s: %w", queue[i].Name, err))
 		}
 		mu.Lock()

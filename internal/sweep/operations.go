@@ -27,6 +27,12 @@ type operationLearner struct {
 	isLearned bool
 }
 
+func (l *operationLearner) learnedSoFar() history.Learned {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.learned
+}
+
 // executeWithOperations executes a scenario that names operations. If the run has not seen them yet, it executes their
 // fault-free run first.
 func (w Worker) executeWithOperations(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {

@@ -118,6 +118,7 @@ type Run struct {
 	operations       operationLearner
 	routes           routeState
 	realWaits        realWaits
+	places           *placeSearch // nil unless a person waits for the result
 	skippedTime      atomic.Int64 // a time.Duration
 	// hasSeenLateDelivery is true once a trial has passed after its event or effect had to wait for a time in a row.
 	hasSeenLateDelivery atomic.Bool

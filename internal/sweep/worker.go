@@ -32,6 +32,8 @@ type Worker struct {
 	// shouldGiveUp reports whether a trial must be aborted. It is nil if the time budget does not apply to this
 	// worker.
 	shouldGiveUp func(overdue bool) bool
+	// proofs is nil outside a sweep's cells.
+	proofs *proofsUnderWay
 }
 
 // Worker returns the worker with the given index in the pool.
@@ -141,7 +143,7 @@ func (w Worker) newTriager() *triage.Triager {
 	}
 	return &triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, Log: o.Log,
 		SkipsShrinking: o.SkipShrinking, Secrets: o.Secrets,
-		OnFinding: w.run.progress.reportFinding, ReplayFlags: o.ReplayFlags}
+		OnFinding: w.run.progress.reportFinding, OnBug: w.searchPlacesEarly, ReplayFlags: o.ReplayFlags}
 }
 
 // RunInParallel implements [triage.Executor].
@@ -149,7 +151,7 @@ func (w Worker) RunInParallel(ctx context.Context, n int, do func(context.Contex
 	indexes, release := w.run.Pool.borrowIdleWorkers(w.jobIndex, n)
 	defer release()
 	return parallel.Times(ctx, parallel.FixedPool(len(indexes)), n, func(ctx context.Context, i, _ int) error {
-		return do(ctx, Worker{w.run, indexes[i], w.shouldGiveUp})
+		return do(ctx, Worker{run: w.run, jobIndex: indexes[i], shouldGiveUp: w.shouldGiveUp})
 	})
 }
 

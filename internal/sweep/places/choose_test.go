@@ -103,7 +103,7 @@ func TestAClaimIsCalledAMarkOnlyIfTheRelayHasNoOther(t *testing.T) {
 	bug := Bug{Property: properties.NoLostEvent, Violation: properties.Violation{Order: "o1"}, History: play(claimed + "kill").Events,
 		Scenario: scenario.Scenario{Workload: []scenario.Step{{Place: &scenario.Order{Order: "o1"}}}}}
 	trace := func(scenario.Scenario, func([]history.Event) bool) Traced {
-		return Traced{play(claimed + "publish o1"), func(*history.Exchange) []report.SourceLine { return nil }}
+		return Traced{View: play(claimed + "publish o1"), Lines: func(*history.Exchange) []report.SourceLine { return nil }}
 	}
 	for stepwise, want := range map[string]string{"publish o1": "marked, published", "publish o1; update jobs o1": ""} {
 		finder := Finder{Trace: trace, Stepwise: play(claimed + stepwise).Events}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -16,7 +17,7 @@ func (f *Finder) FindHop(b Bug) eventpath.Hop {
 	}
 	calm := b.viewOf(f.Stepwise)
 	if len(alone.Operations()) > 0 { // an operation has commits of its own
-		calm = b.viewOf(f.traceOnce(alone).View.Events)
+		calm = b.viewOf(f.traceOnce(alone, "", nil).View.Events)
 	} else if orders := eventpath.NewFinder(calm).Orders(); len(orders) > 0 {
 		token = orders[len(orders)-1] // the first may commit more than the others
 	}
@@ -30,7 +31,7 @@ func (f failure) chooseHop(path []eventpath.Step) eventpath.Hop {
 			return eventpath.Hop{}
 		}
 		return firstHop(hops, func(h eventpath.Hop) bool {
-			return h.Kind == eventpath.ConsumerHop && slices.Contains(consumersIn(f.view, h.Steps()[0].Last().Program()), f.Consumer)
+			return h.Kind == history.ConsumerHop && slices.Contains(consumersIn(f.view, h.Steps()[0].Last().Program()), f.Consumer)
 		})
 	}
 	steps := f.handOver(path)

@@ -7,6 +7,7 @@ package places
 
 import (
 	"cmp"
+	"fmt"
 	"reflect"
 	"slices"
 	"time"
@@ -32,27 +33,40 @@ type Bug struct {
 // Traced is a trial that knows the lines of its exchanges. Its history is empty if the trial could not be carried out.
 type Traced struct {
 	View *history.View
+	// HasFailed means that the trial has not reached its end.
+	HasFailed bool
 	// Lines returns the user's part of the stack, beginning with the innermost line.
 	Lines func(*history.Exchange) []report.SourceLine
 }
 
-// Finder executes each fault-free scenario at most once, however many bugs need it.
+// Finder executes each scenario at most once, however many bugs need it.
 type Finder struct {
 	// Trace may end its trial as soon as isEnough is true of the history. That function may be nil.
 	Trace func(s scenario.Scenario, isEnough func([]history.Event) bool) Traced
 	// Stepwise is a fault-free history with one order at a time. It shows the hops, also of a target that has no lines to trace.
 	Stepwise []history.Event
 
-	scenarios []scenario.Scenario
-	trials    []Traced
+	done []tracedScenario
 }
 
-func (f *Finder) traceOnce(s scenario.Scenario) Traced {
-	if i := slices.IndexFunc(f.scenarios, func(known scenario.Scenario) bool { return reflect.DeepEqual(known, s) }); i >= 0 {
-		return f.trials[i]
+type tracedScenario struct {
+	scenario scenario.Scenario
+	// until says where a trial with faults has ended.
+	until string
+	Traced
+}
+
+func (f *Finder) traceOnce(s scenario.Scenario, until string, isEnough func([]history.Event) bool) Traced {
+	if i := slices.IndexFunc(f.done, func(known tracedScenario) bool { return known.until == until && reflect.DeepEqual(known.scenario, s) }); i >= 0 {
+		return f.done[i].Traced
 	}
-	f.scenarios, f.trials = append(f.scenarios, s), append(f.trials, f.Trace(s, nil))
-	return f.trials[len(f.trials)-1]
+	f.done = append(f.done, tracedScenario{s, until, f.Trace(s, isEnough)})
+	return f.done[len(f.done)-1].Traced
+}
+
+// ForgetFailedTrials lets a later search try them again.
+func (f *Finder) ForgetFailedTrials() {
+	f.done = slices.DeleteFunc(f.done, func(t tracedScenario) bool { return t.HasFailed })
 }
 
 // Find returns the places of a bug in their order, or nil if it does not lie between two steps of an event.
@@ -65,7 +79,7 @@ func (f *Finder) Find(b Bug) (places []report.Place) {
 	if len(alone.Workload) == 0 || !liesOnPath(b.Property) || isMissingWithoutFaults {
 		return nil
 	}
-	calm, failed := f.traceOnce(alone), newFailure(b, b.viewOf(b.History))
+	calm, failed := f.traceOnce(alone, "", nil), newFailure(b, b.viewOf(b.History))
 	path := failed.withoutAmbiguousCalls(b.pathIn(b.viewOf(calm.View.Events), token))
 	steps := failed.chooseSteps(path)
 	if takesClaimForMark := hasMark(steps) && !hasMark(path); takesClaimForMark && marksEveryEvent(b.viewOf(f.Stepwise)) {
@@ -104,7 +118,7 @@ func (f *Finder) linesOfReaction(failed failure, step eventpath.Step, reaction *
 	}
 	// The waits that prove the violation come after the reaction, and take far longer.
 	attempts := failed.countAttempts(step, reaction)
-	replay := f.Trace(b.Scenario, func(h []history.Event) bool {
+	replay := f.traceOnce(b.Scenario, fmt.Sprint(b.Order, step.Kind, attempts), func(h []history.Event) bool {
 		soFar := newFailure(b, b.viewOf(h))
 		x := soFar.reaction(step)
 		return x != nil && soFar.countAttempts(step, x) >= attempts

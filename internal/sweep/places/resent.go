@@ -19,7 +19,7 @@ import (
 func (f *Finder) findOfResent(alone scenario.Scenario, bug history.ResentBug) (places []report.Place) {
 	// With a second copy, the trial also waits for the work that follows the answer.
 	alone.Workload = alone.Workload[:1]
-	calm := f.traceOnce(plan.WithSecondCopy(alone))
+	calm := f.traceOnce(plan.WithSecondCopy(alone), "", nil)
 	var stacks [2]stack
 	effect, exchanges := stepsOfResent(calm.View, bug)
 	for i, x := range exchanges {

@@ -41,18 +41,31 @@ func (f *Findings) hasOnlyLongFindings(property string) bool {
 	return f.isPropertyClaimed[property] && !slices.ContainsFunc(f.allFindings, func(x *finding) bool { return x.property == property && report.HasPlainFault(*x.reportEntry) })
 }
 
-// ShowsNewCause reports whether a trial of a quick run seems to show another bug. The suspect that came first must not hide that one.
-func (tr *Triager) ShowsNewCause(ctx context.Context, t Trial) bool {
-	return tr.Findings.IsQuick && slices.ContainsFunc(t.Judgement.Results, func(p properties.Result) (isNew bool) {
-		if !p.Claimed || len(p.Violations) == 0 {
-			return false
+// Suspect is a violation whose cause the run has not proven.
+type Suspect struct {
+	Property string
+	Seen     report.Violation
+}
+
+// MayBeSameBug reports whether a proof of the other would cover this one.
+func (s Suspect) MayBeSameBug(other Suspect) bool {
+	return s.Property == other.Property && report.MayShareRoot(other.Seen, s.Seen)
+}
+
+// NewSuspects returns the further bugs that a trial of a quick run seems to show. The bug that came first must not hide them.
+func (tr *Triager) NewSuspects(ctx context.Context, t Trial) (suspects []Suspect) {
+	for _, p := range t.Judgement.Results {
+		if !tr.Findings.IsQuick || !p.Claimed || len(p.Violations) == 0 {
+			continue
 		}
 		explained, err := tr.explain(ctx, t, p.Property, p.Violations[0])
-		if seen := explained.seenIn(t); err == nil && seen.Sighting.Cause != "" {
-			tr.Findings.withLock(func() { isNew = len(tr.Findings.proofsOf(p.Property, seen)) == 0 })
+		seen, isProven := explained.seenIn(t), false
+		tr.Findings.withLock(func() { isProven = len(tr.Findings.proofsOf(p.Property, seen)) > 0 })
+		if err == nil && seen.Sighting.Cause != "" && !isProven {
+			suspects = append(suspects, Suspect{p.Property, seen})
 		}
-		return isNew
-	})
+	}
+	return suspects
 }
 
 // HasSeen reports whether a trial has violated the property.

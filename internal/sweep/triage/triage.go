@@ -19,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
+	"github.com/outboxtest/outboxtest/internal/sweep/places"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -43,6 +44,8 @@ type Triager struct {
 	Log            *slog.Logger
 	// OnFinding gets one line for each new violation, before it is replayed. It may be nil.
 	OnFinding func(text string)
+	// OnBug gets each of them that fails the run. It may be nil.
+	OnBug func(places.Bug)
 
 	// findStory replaces [story.ExplainViolation] in tests.
 	findStory func([]properties.Event, string, properties.Violation) *story.Story
@@ -120,7 +123,9 @@ func (tr *Triager) addViolations(ctx context.Context, t Trial, p properties.Resu
 			if record := tr.reportEntryIfNewViolation(name, seen, t); record != nil {
 				record.Sighting = seen.Sighting
 				added = tr.addFinding(t, p, explained, record)
-				tr.announce(name, p, violation)
+				if tr.announce(name, p, violation); p.Claimed && tr.OnBug != nil {
+					tr.OnBug(t.Bug(p.Property, violation))
+				}
 			}
 		}
 		if ctx.Err() != nil {

@@ -137,12 +137,8 @@ func (r *Reader) OrderToken(value string) string {
 // ResolveOrderTokens replaces each reference to an order in the event with the order's token, such as "o1". The result
 // is final only after all committed rows have been read.
 func (r *Reader) ResolveOrderTokens(e properties.Event) {
-	if w := e.Wire; w != nil {
-		at := r.at(history.ExactServerOf(w.Link))
-		w.Order = at.tokenOfEvent(w.Order, w.EventID, r.Recorder.EventType(w, 0))
-		for i := range w.More {
-			w.More[i].Order = at.tokenOfEvent(w.More[i].Order, w.More[i].EventID, r.Recorder.EventType(w, i+1))
-		}
+	if e.Wire != nil {
+		r.resolveTokensOfWire(e.Wire, e.Wire)
 	}
 	if e.Ledger == nil {
 		return
@@ -173,18 +169,32 @@ func explainAmbiguousOrderError(err error) error {
 	return err
 }
 
-// HistoryWithOrderTokens returns a copy of the history so far. In the copy, the events of the broker's log refer to
+// HistoryWithOrderTokens returns a copy of the history so far. In the copy, the messages on the wire and in the broker's log refer to
 // their orders by tokens such as "o1".
 func (r *Reader) HistoryWithOrderTokens() []properties.Event {
 	events := slices.Clone(r.Recorder.History())
-	for i, e := range events {
-		if e.Ledger == nil || e.Ledger.Name != properties.LedgerLog {
-			continue
+	for i, e := range events { // these are copies, because later rows may assign an event to another order
+		switch {
+		case e.Wire != nil && (e.Wire.Order != "" || len(e.Wire.More) > 0):
+			w := *e.Wire
+			w.More = slices.Clone(w.More)
+			r.resolveTokensOfWire(&w, e.Wire)
+			events[i].Wire = &w
+		case e.Ledger != nil && e.Ledger.Name == properties.LedgerLog:
+			reading := *e.Ledger
+			reading.Log, reading.Unroutable = slices.Clone(reading.Log), slices.Clone(reading.Unroutable)
+			events[i].Ledger = &reading
+			r.ResolveOrderTokens(events[i])
 		}
-		reading := *e.Ledger // a copy, because later rows may assign an event to another order
-		reading.Log, reading.Unroutable = slices.Clone(reading.Log), slices.Clone(reading.Unroutable)
-		events[i].Ledger = &reading
-		r.ResolveOrderTokens(events[i])
 	}
 	return events
+}
+
+// resolveTokensOfWire changes w, which may be a copy of the recorded event.
+func (r *Reader) resolveTokensOfWire(w, recorded *properties.Wire) {
+	at := r.at(history.ExactServerOf(w.Link))
+	w.Order = at.tokenOfEvent(w.Order, w.EventID, r.Recorder.EventType(recorded, 0))
+	for i := range w.More {
+		w.More[i].Order = at.tokenOfEvent(w.More[i].Order, w.More[i].EventID, r.Recorder.EventType(recorded, i+1))
+	}
 }

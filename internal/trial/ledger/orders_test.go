@@ -65,3 +65,11 @@ func TestEventsGetTheirTokens(t *testing.T) {
 		t.Errorf("ambiguous in the end: %+v", m)
 	}
 }
+
+func TestTheHistorySoFarNamesTheOrdersOfItsMessages(t *testing.T) {
+	l := &Reader{Config: Config{Recorder: recorder.New(nil, nil, time.Now)}, orders: newOrderIndex(manifest.NewOrderFinder([]string{"o1"})), orderByRowID: orderByRowID{"17": "o1"}}
+	l.Recorder.Add(properties.Event{Kind: properties.KindWire, Wire: &properties.Wire{Order: "17", EventID: "e1"}})
+	if named, recorded := l.HistoryWithOrderTokens()[0].Wire.Order, l.Recorder.History()[0].Wire.Order; named != "o1" || recorded != "17" {
+		t.Errorf("the copy has the order %q, and the recorded history %q", named, recorded)
+	}
+}
