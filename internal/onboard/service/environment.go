@@ -308,8 +308,14 @@ func (svc *Service) RisksWithoutIsolation() (risks []string) {
 			check(c.Key, FlagName(c.Key)+":", !svc.Destination().CallsConsumer, c.Process)
 		}
 	}
+	return append(risks, svc.risksOfLoadedSettings()...)
+}
+
+// risksOfLoadedSettings lists the addresses of other servers that the service loads, and that the manifest does not replace.
+func (svc *Service) risksOfLoadedSettings() (risks []string) {
 	for _, s := range svc.Folder.Settings {
-		if _, isSet := svc.env()[s.Name]; s.IsLoaded && s.PointsOutside && !isSet && svc.appAddressEnv[s.Name].Value == "" {
+		_, isSet := svc.env()[s.Name]
+		if isReplaced := isSet || svc.appAddressEnv[s.Name].Value != ""; s.IsLoaded && s.PointsOutside && !isReplaced {
 			risk := fmt.Sprintf("%s in %s points to a server that outboxtest does not start: replace it with --env %[1]s=VALUE", s.Name, s.Source)
 			if d, ok := brokers.Find(func(d brokers.Descriptor) bool { return d.MayBeCache && strings.HasPrefix(s.Value, string(d.Kind)) }); ok {
 				risk += fmt.Sprintf(", or give --broker-kind %s if the events go there", d.Kind)

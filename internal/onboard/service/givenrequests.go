@@ -29,7 +29,8 @@ func (svc *Service) addRequest(parsed request.Parsed) {
 	countAt := func(port int) int {
 		return len(slices.DeleteFunc(slices.Clone(svc.Requests), func(g GivenRequest) bool { return g.port != port }))
 	}
-	if len(svc.Requests) == 1 || parsed.Port != 0 && (svc.Port == 0 || countAt(parsed.Port) >= countAt(svc.Port)) {
+	isCommonest := svc.Port == 0 || countAt(parsed.Port) >= countAt(svc.Port)
+	if len(svc.Requests) == 1 || parsed.Port != 0 && isCommonest {
 		svc.Port = parsed.Port
 	}
 	svc.setPlace()

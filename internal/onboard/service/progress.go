@@ -1,7 +1,5 @@
 package service
 
-import ()
-
 // These labels of [Service.Tell] are about one start of the service. All other lines stay true when it is started again.
 const (
 	LabelStep    = "watch"

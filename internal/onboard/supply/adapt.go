@@ -18,7 +18,6 @@ import (
 // adapt gives the service one thing that it lacked in its last start. It returns why the service is started again, or an
 // empty string if there is nothing more to try.
 func (sup *Supplier) adapt(ctx context.Context, f *watch.Findings) (why string, err error) {
-	m := &sup.Draft.Manifest
 	if a, ok := sup.refusedDatabase(f.Attempts); ok {
 		return sup.changeDatabase(ctx, a)
 	}
@@ -46,6 +45,11 @@ func (sup *Supplier) adapt(ctx context.Context, f *watch.Findings) (why string, 
 	if why := sup.adaptDestinations(f); why != "" || f.Failure == nil {
 		return why, nil
 	}
+	return sup.adaptToFailure(ctx, f)
+}
+
+// adaptToFailure is [Supplier.adapt] for a service that has failed although it had every server that it asked for.
+func (sup *Supplier) adaptToFailure(ctx context.Context, f *watch.Findings) (why string, err error) {
 	if f.SharesSubscription && sup.TriedConsumer != "" { // it competes with another process, which no setting changes
 		return "", nil
 	}
@@ -66,7 +70,8 @@ func (sup *Supplier) adapt(ctx context.Context, f *watch.Findings) (why string, 
 		return why, nil
 	}
 	if len(f.LikelyTopics) > 0 {
-		m.Broker.Topics = append(m.Broker.Topics, f.LikelyTopics...)
+		broker := &sup.Draft.Manifest.Broker
+		broker.Topics = append(broker.Topics, f.LikelyTopics...)
 		why = "The service asked for the list of topics and published nothing. Its rows or its settings name " + strings.Join(f.LikelyTopics, ", ") + "."
 		sup.Draft.Note(service.Topic.Key(), "%s", why)
 		return why, nil
@@ -80,27 +85,43 @@ func (sup *Supplier) adapt(ctx context.Context, f *watch.Findings) (why string, 
 	if sup.hasNoEffectAsDeployed(f) && !f.LacksTables {
 		return "", nil
 	}
-	step := f.Failure.Step
-	// A process that connects only when it has work fails later than at its start.
-	mayLackVariables := slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase ||
-		step == diagnosis.Event && (!f.IsUnpolled || !m.Relay.InApp)
-	isSQLFileWrong := step == diagnosis.Schema && len(m.Schema.Run) == 0 && !m.Schema.ByApp
-	if mayLackVariables && !isSQLFileWrong && f.MissingTableError == "" && (!f.LacksTables || len(sup.UntriedSchemas) == 0) {
-		names := sup.AddAddressVariables()
-		if names = append(names, sup.AddVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"), len(names) == 0)...); len(names) > 0 {
-			return "It may need the variables " + strings.Join(names, ", ") + ".", nil
-		}
-		if sup.AddExampleVariables() {
-			return "It may need all variables of .env or its example.", nil
-		}
+	if why := sup.tryMoreVariables(f); why != "" {
+		return why, nil
 	}
 	switch {
-	case f.LacksTables || step == diagnosis.Schema && !sup.IsGiven(service.Schema.Key()):
+	case f.LacksTables || f.Failure.Step == diagnosis.Schema && !sup.IsGiven(service.Schema.Key()):
 		return sup.tryNextSchema(ctx, f)
 	case f.IsUnpolled && !sup.IsGiven(service.Relay.Key()):
 		return sup.TryNextRelay(), nil
 	}
 	return sup.tryOtherProcess(f), nil
+}
+
+// tryMoreVariables adds the variables that a failed service may lack, the likeliest first.
+func (sup *Supplier) tryMoreVariables(f *watch.Findings) (why string) {
+	if !sup.mayLackVariables(f) {
+		return ""
+	}
+	names := sup.AddAddressVariables()
+	if names = append(names, sup.AddVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"), len(names) == 0)...); len(names) > 0 {
+		return "It may need the variables " + strings.Join(names, ", ") + "."
+	}
+	if sup.AddExampleVariables() {
+		return "It may need all variables of .env or its example."
+	}
+	return ""
+}
+
+func (sup *Supplier) mayLackVariables(f *watch.Findings) bool {
+	m, step := &sup.Draft.Manifest, f.Failure.Step
+	isSQLFileWrong := step == diagnosis.Schema && len(m.Schema.Run) == 0 && !m.Schema.ByApp
+	mayNeedOtherSchema := f.MissingTableError != "" || f.LacksTables && len(sup.UntriedSchemas) > 0
+	if isSQLFileWrong || mayNeedOtherSchema {
+		return false
+	}
+	// A process that connects only when it has work fails later than at its start.
+	mayConnectLate := step == diagnosis.Event && (!f.IsUnpolled || !m.Relay.InApp)
+	return slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase || mayConnectLate
 }
 
 // ShouldRestart reports whether [Supplier.adapt] would change something even if the service has not failed yet.

@@ -15,7 +15,7 @@ import (
 func (sup *Supplier) refusedDatabase(attempts []isolate.Attempt) (isolate.Attempt, bool) {
 	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == "" && a.IsToDatabase() })
 	usesDatabase := slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToDatabase })
-	if i < 0 || usesDatabase || sup.hasSeenDatabase || sup.IsGiven(service.DatabaseKindKey) {
+	if isSettled := sup.hasSeenDatabase || sup.IsGiven(service.DatabaseKindKey); i < 0 || usesDatabase || isSettled {
 		return isolate.Attempt{}, false
 	}
 	return attempts[i], true

@@ -16,7 +16,8 @@ import (
 // HTTP endpoint does not, because it may carry telemetry, and neither does one to a server that may be a cache.
 func (sup *Supplier) mayChangeKind(attempts []isolate.Attempt) bool {
 	usesBroker := !sup.Destination().IsFinal && !sup.Destination().MayBeCache && slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
-	return sup.Draft.Manifest.Isolate && !sup.hasSeenBroker && !sup.IsGiven(service.Broker.Key()) && !usesBroker
+	isSettled := sup.hasSeenBroker || sup.IsGiven(service.Broker.Key()) || usesBroker
+	return sup.Draft.Manifest.Isolate && !isSettled
 }
 
 // refusedDestination returns a refused connection to another kind of destination: to a final one that has not been tried
@@ -27,7 +28,8 @@ func (sup *Supplier) refusedDestination(attempts []isolate.Attempt, isFinal bool
 			return false
 		}
 		d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol && !d.MayBeCache })
-		return a.LedTo == "" && isKnown && d.IsFinal == isFinal && !slices.Contains(sup.TriedKinds, d.Kind)
+		isUntried := isKnown && !slices.Contains(sup.TriedKinds, d.Kind)
+		return a.LedTo == "" && isUntried && d.IsFinal == isFinal
 	})
 	if i < 0 || !sup.mayChangeKind(attempts) {
 		return isolate.Attempt{}, false

@@ -57,7 +57,7 @@ func (sup *Supplier) adaptDestinations(f *watch.Findings) (why string) {
 	for _, a := range sup.furtherAttempts(f.Attempts) {
 		switch hasPlacedOrders := f.Failure == nil || f.MayLackFurtherDestination(); {
 		case isHTTPS(a) && hasPlacedOrders: // only the next start can show what it speaks
-			sup.IsTLSOnTrial = f.Failure == nil || !f.TlsSigns.HasLeftAtGreeting // otherwise the first destination may need it too
+			sup.IsTLSOnTrial = f.Failure == nil || !f.TLSSigns.HasLeftAtGreeting // otherwise the first destination may need it too
 			reasons = append(reasons, sup.OfferTLS(DescribeHandshake(a.Addr())))
 		case isHTTPS(a):
 		// A service that does not start without an HTTP server needs more of it than an empty answer.

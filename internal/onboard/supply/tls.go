@@ -25,7 +25,7 @@ func (sup *Supplier) whyServerNeedsTLS(f *watch.Findings) string {
 	case addr != "":
 		return DescribeHandshake(addr)
 	case sup.Draft.Manifest.TLS, f.Failure == nil:
-	case f.TlsSigns.HasAsked:
+	case f.TLSSigns.HasAsked:
 		return "A client of the service did not go on without TLS."
 	case f.Failure.Step != diagnosis.Build && len(isolate.RefusedTLSAddrs(f.Attempts)) == 0 && diagnosis.MentionsTLS(f.Failure.What):
 		return "The service failed with an error about TLS."
@@ -40,7 +40,7 @@ func (sup *Supplier) whyEventsMayNeedTLS(f *watch.Findings) string {
 	case sup.Draft.Manifest.TLS, f.LacksTables, sup.hasRelayToTry(f):
 	case len(addrs) > 0:
 		return DescribeHandshake(addrs[0])
-	case f.TlsSigns.HasLeftAtGreeting && hasSentNothing && !f.IsUnpolled:
+	case f.TLSSigns.HasLeftAtGreeting && hasSentNothing && !f.IsUnpolled:
 		return "The service connected to " + sup.Destination().Noun.The() + ", which offered no TLS, and sent no event."
 	}
 	return ""

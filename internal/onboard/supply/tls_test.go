@@ -30,8 +30,8 @@ func TestTLSIsSettledOnlyForAServiceThatNeedsIt(t *testing.T) {
 		"HTTPS and no event":                {watch.Findings{Attempts: https, Failure: noEvent, RefusedTLS: refused}, true},
 		"HTTPS of a service that works":     {watch.Findings{Attempts: https}, false},
 		"HTTPS beside a broker":             {watch.Findings{Attempts: append(https, isolate.Attempt{Protocol: "nats", LedTo: isolate.LedToBroker}), Failure: noEvent, RefusedTLS: refused}, false},
-		"a declined request, and a failure": {watch.Findings{Failure: noEvent, TlsSigns: diagnosis.TLSSigns{HasAsked: true}}, true},
-		"a declined request alone":          {watch.Findings{TlsSigns: diagnosis.TLSSigns{HasAsked: true}}, false},
+		"a declined request, and a failure": {watch.Findings{Failure: noEvent, TLSSigns: diagnosis.TLSSigns{HasAsked: true}}, true},
+		"a declined request alone":          {watch.Findings{TLSSigns: diagnosis.TLSSigns{HasAsked: true}}, false},
 		"a migration's error":               {watch.Findings{Failure: &diagnosis.Failure{Step: diagnosis.Schema, What: "server does not support SSL"}}, true},
 		"a build's error":                   {watch.Findings{Failure: &diagnosis.Failure{Step: diagnosis.Build, What: "TLS handshake timeout"}}, false},
 	} {

@@ -245,7 +245,8 @@ func (x *explorer) tryAsCreator(ctx context.Context, o *operation) (whyNot strin
 				return "", err
 			}
 		}
-		if study.HasRow(&orders[0].Timeline) && study.HasRow(&orders[1].Timeline) && (x.Found.Place.ID == "" || orders[0].ID != orders[1].ID) {
+		areDistinct := x.Found.Place.ID == "" || orders[0].ID != orders[1].ID
+		if study.HasRow(&orders[0].Timeline) && study.HasRow(&orders[1].Timeline) && areDistinct {
 			setOperation(orders, o.name)
 			o.orders, o.sample, x.operations = orders, orders[0].exchanges, append(x.operations, o)
 			return "", x.settle(ctx, orders)

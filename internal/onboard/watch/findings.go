@@ -120,7 +120,7 @@ type Findings struct {
 	HasRelayFinished bool
 	// RefusedTLS holds the addresses at which a publisher that sent no message has begun a TLS handshake in vain.
 	RefusedTLS []string
-	TlsSigns   diagnosis.TLSSigns
+	TLSSigns   diagnosis.TLSSigns
 	// HasPublisherFailedAtWork means that the publisher or one of its scheduled runs has ended with an error after an order.
 	HasPublisherFailedAtWork bool
 	// HasConsumerFailedAtWork means that the program that failed had got a message.

@@ -122,7 +122,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 		w.Found.Destinations, w.Found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
 		w.Found.MayManageTables, w.Found.callsInRequest = w.traffic.mayManageTables.Load(), w.callsInRequest()
 		w.Found.HasRelayFinished = hasRelayFinished(out.History)
-		w.Found.TlsSigns = diagnosis.FindTLSSigns(out.History)
+		w.Found.TLSSigns = diagnosis.FindTLSSigns(out.History)
 		w.Found.FurtherUses, w.Found.HasFurtherMessage = w.traffic.further.usesByName, w.traffic.further.hasMessage
 	}
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
@@ -194,7 +194,8 @@ func (w *Watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 	err := w.watch(watching)
 	w.FinishDotenvReaders()
 	// A web framework may log its exception only after it has sent the answer.
-	if e, ok := errors.AsType[*target.TargetError](err); ok && e.Stage == target.StageOrder && e.Instance != "" && wait.Sleep(watching, QuietTime) == nil {
+	e, ok := errors.AsType[*target.TargetError](err)
+	if isRefusedOrder := ok && e.Stage == target.StageOrder && e.Instance != ""; isRefusedOrder && wait.Sleep(watching, QuietTime) == nil {
 		err = live.Instances.Get(faults.App.Instance(0)).NewError(e.Stage, e.What, e.Mend)
 	}
 	err = cmp.Or(context.Cause(watching), err)
@@ -213,7 +214,8 @@ func (w *Watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 			w.Found.HasReachedDatabase, w.Found.HasMissedTable = w.traffic.hasAppLoggedIn, w.traffic.missingTableError != ""
 			w.traffic.missingTableError = unlessCreated(w.traffic.missingTableError, tables)
 			// An app that checks its schema at the start asks the catalog, and gets no error from the database.
-			hasEndedWithoutTables := w.traffic.hasAppLoggedIn && len(tables) == 0 && w.orderCount == 0 && len(w.Found.ListeningPorts) == 0
+			hasEndedAtStart := w.orderCount == 0 && len(w.Found.ListeningPorts) == 0
+			hasEndedWithoutTables := w.traffic.hasAppLoggedIn && len(tables) == 0 && hasEndedAtStart
 			w.Found.LacksTables, w.Found.MissingTableError = w.traffic.missingTableError != "" || hasEndedWithoutTables, w.traffic.missingTableError
 		})
 	}
@@ -285,6 +287,11 @@ func (w *Watcher) watch(ctx context.Context) error {
 	if endDelays(); err != nil {
 		return err
 	}
+	return w.studyEvents(ctx, seen)
+}
+
+// studyEvents finds the roles, the operations and the keys of the manifest from what followed the first orders.
+func (w *Watcher) studyEvents(ctx context.Context, seen infer.Seen) error {
 	w.FinishDotenvReaders()
 	w.measurePoll()
 	if w.Target.Handlers != nil && w.Found.Handlers.AreKnown() {

@@ -172,8 +172,12 @@ func (w *Watcher) findRequest(ctx context.Context, typed manifest.Request) (_ ma
 			return typed, "", err
 		}
 	}
-	var fallback manifest.Request
-	var mainTable string
+	return w.tryFreshFields(ctx, typed, always, fields)
+}
+
+// tryFreshFields sends the request with new values in ever more fields, until a row of the order's own table stores the token.
+func (w *Watcher) tryFreshFields(ctx context.Context, typed manifest.Request, always, fields []request.Field) (_ manifest.Request, why string, _ error) {
+	search := freshFieldSearch{typed: typed, always: always}
 	var refusals []error
 	isRepeatable := false
 	for i, fresh := range combinations(fields) {
@@ -185,33 +189,51 @@ func (w *Watcher) findRequest(ctx context.Context, typed manifest.Request) (_ ma
 		if err := cmp.Or(ctx.Err(), w.Live.Err()); err != nil {
 			return typed, "", err
 		}
-		if isRepeatable = isRepeatable || err == nil && i == 0; err != nil {
+		if err != nil {
 			w.hasRefusedGuess, refusals = true, append(refusals, err)
 			continue
 		}
-		if byAnswer, ok := seen.RowsByAnswer(); ok && mainTable == "" && !byAnswer.IsInOutbox() {
-			fallback, mainTable, w.freshFields = r, byAnswer.Table.Name, fresh
-			fallback.ID = byAnswer.AnswerRule
-			why = "No field of the request could carry a token into the order's row, so the id in the answer names the order." + describeFresh(always, fresh)
-		}
-		byToken, ok := seen.RowsByToken()
-		if !ok {
-			continue
-		}
-		stored := fmt.Sprintf("The service stored the order's token in %s.%s.%s", byToken.Table.Name, byToken.Column, describeFresh(always, fresh))
-		isUsersChoice := i == 0 && request.NamesOrder(typed)
-		if isUsersChoice || !byToken.IsInOutbox() && cmp.Or(mainTable, byToken.Table.Name) == byToken.Table.Name {
-			w.freshFields = fresh
-			return r, stored, nil
-		}
-		if why == "" {
-			fallback, why, w.freshFields = r, stored, fresh
+		if isRepeatable = isRepeatable || i == 0; search.consider(r, fresh, seen) {
+			break
 		}
 	}
-	if why == "" {
+	if search.why == "" {
 		return typed, "", w.errNoSecondOrder(refusals, len(combinations(fields)))
 	}
-	return fallback, why, nil
+	w.freshFields = search.fresh
+	return search.best, search.why, nil
+}
+
+// freshFieldSearch holds the best of the variants of a request that the service has accepted.
+type freshFieldSearch struct {
+	typed  manifest.Request
+	always []request.Field
+
+	best  manifest.Request
+	fresh []request.Field
+	why   string
+	// mainTable has the row that the answer's id names.
+	mainTable string
+}
+
+// consider takes a variant if it names its order better than the earlier ones, and reports whether no later one can be better.
+func (s *freshFieldSearch) consider(r manifest.Request, fresh []request.Field, seen infer.Seen) (isFinal bool) {
+	if byAnswer, ok := seen.RowsByAnswer(); ok && s.mainTable == "" && !byAnswer.IsInOutbox() {
+		s.best, s.fresh, s.mainTable = r, fresh, byAnswer.Table.Name
+		s.best.ID = byAnswer.AnswerRule
+		s.why = "No field of the request could carry a token into the order's row, so the id in the answer names the order." + describeFresh(s.always, fresh)
+	}
+	byToken, ok := seen.RowsByToken()
+	if !ok {
+		return false
+	}
+	isUsersChoice := len(fresh) == 0 && request.NamesOrder(s.typed)
+	isFinal = isUsersChoice || !byToken.IsInOutbox() && cmp.Or(s.mainTable, byToken.Table.Name) == byToken.Table.Name
+	if isFinal || s.why == "" {
+		s.best, s.fresh = r, fresh
+		s.why = fmt.Sprintf("The service stored the order's token in %s.%s.%s", byToken.Table.Name, byToken.Column, describeFresh(s.always, fresh))
+	}
+	return isFinal
 }
 
 // splitFields returns the idempotency keys of a request, which always get new values, and its other fields.

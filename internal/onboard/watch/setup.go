@@ -35,23 +35,8 @@ func (w *Watcher) runSetup(ctx context.Context) error {
 		}
 	}
 	for i, next := range steps {
-		for _, name := range request.SavedNames(next.Request) {
-			if w.savedValues[name] != "" {
-				continue
-			}
-			step, field, ok := infer.SavedValue(name, answers)
-			// A name in capitals is meant as a variable, so the user has to learn that it has no value.
-			if !ok && slices.Contains(w.QuotedNames, name) && name != strings.ToUpper(name) {
-				next.Request = w.keepAsText(i, name)
-				continue
-			}
-			if !ok {
-				return &target.TargetError{Stage: target.StageOrder, What: fmt.Sprintf("no earlier answer has a field that is named like $%s", name),
-					Mend: "name the variable after the field of the answer that has its value; to load rows, give --setup an SQL file in place of a " + w.databaseKind().Client + " command"}
-			}
-			saves := map[string]string{name: field.Rule}
-			maps.Copy(saves, w.Found.Setup[step].Save)
-			w.Found.Setup[step].Save, w.savedValues[name] = saves, field.Value
+		if next.Request, err = w.saveValuesFor(i, next.Request, answers); err != nil {
+			return err
 		}
 		if i >= len(w.Setup) {
 			continue
@@ -65,6 +50,30 @@ func (w *Watcher) runSetup(ctx context.Context) error {
 		maps.Copy(w.savedValues, valuesOf(w.setupExchanges[i:])) // a step from a recording has its rules already
 	}
 	return nil
+}
+
+// saveValuesFor notes a rule for each value that a request takes from the earlier answers. It returns the request, in which a
+// quoted name that no answer has is text again. The index is that of [Watcher.keepAsText].
+func (w *Watcher) saveValuesFor(index int, r manifest.Request, answers []infer.Answer) (manifest.Request, error) {
+	for _, name := range request.SavedNames(r) {
+		if w.savedValues[name] != "" {
+			continue
+		}
+		step, field, ok := infer.SavedValue(name, answers)
+		// A name in capitals is meant as a variable, so the user has to learn that it has no value.
+		if !ok && slices.Contains(w.QuotedNames, name) && name != strings.ToUpper(name) {
+			r = w.keepAsText(index, name)
+			continue
+		}
+		if !ok {
+			return r, &target.TargetError{Stage: target.StageOrder, What: fmt.Sprintf("no earlier answer has a field that is named like $%s", name),
+				Mend: "name the variable after the field of the answer that has its value; to load rows, give --setup an SQL file in place of a " + w.databaseKind().Client + " command"}
+		}
+		saves := map[string]string{name: field.Rule}
+		maps.Copy(saves, w.Found.Setup[step].Save)
+		w.Found.Setup[step].Save, w.savedValues[name] = saves, field.Value
+	}
+	return r, nil
 }
 
 // keepAsText puts the text $name back into a request, and returns that request. The index counts the steps of the setup,

@@ -120,13 +120,7 @@ func (tr *Triager) addViolations(ctx context.Context, t Trial, p properties.Resu
 			}
 		})
 		if i == 0 { // a cell counts once, even if it affects several orders
-			if record := tr.reportEntryIfNewViolation(name, seen, t); record != nil {
-				record.Sighting = seen.Sighting
-				added = tr.addFinding(t, p, explained, record)
-				if tr.announce(name, p, violation); p.Claimed && tr.OnBug != nil {
-					tr.OnBug(t.Bug(p.Property, violation))
-				}
-			}
+			added = tr.addIfNew(t, p, explained, seen)
 		}
 		if ctx.Err() != nil {
 			return added, err
@@ -136,6 +130,21 @@ func (tr *Triager) addViolations(ctx context.Context, t Trial, p properties.Resu
 		added.newSightings = newSightings
 	}
 	return added, nil
+}
+
+// addIfNew adds and announces a finding for a violation of a new kind. It returns nil for one of a known kind.
+func (tr *Triager) addIfNew(t Trial, p properties.Result, explained explainedViolation, seen report.Violation) *finding {
+	name := t.reportedName(p)
+	record := tr.reportEntryIfNewViolation(name, seen, t)
+	if record == nil {
+		return nil
+	}
+	record.Sighting = seen.Sighting
+	added := tr.addFinding(t, p, explained, record)
+	if tr.announce(name, p, explained.Violation); p.Claimed && tr.OnBug != nil {
+		tr.OnBug(t.Bug(p.Property, explained.Violation))
+	}
+	return added
 }
 
 func (tr *Triager) hasStoppedAtFirst() bool {
