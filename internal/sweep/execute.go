@@ -31,7 +31,10 @@ func (w Worker) executeFor(ctx context.Context, s scenario.Scenario, p gate.Purp
 		if err != nil {
 			return triage.Trial{Outcome: t.Outcome, Scenario: t.PlayedScenario}, err
 		}
-		trials, q.Confirmed = append(trials, t), r.realWaits.confirmedProperties()
+		if t.DeclinesWithoutFault() {
+			r.declinesByItself.Store(true)
+		}
+		trials, q.Confirmed, q.DeclinesByItself = append(trials, t), r.realWaits.confirmedProperties(), r.declinesByItself.Load()
 		if d = gate.Decide(q, trials); !d.Reason.VoidsTrial() {
 			r.progress.countTrial(history.TimeByActivity(t.History), given.IsRecheck)
 		}

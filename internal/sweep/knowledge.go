@@ -26,6 +26,7 @@ func (r *Run) newQuestion(s scenario.Scenario, p gate.Purpose, given trial.Optio
 		ExpectsViolation: r.Findings.ExpectsViolation(s, p == gate.ForExploring),
 		HasLease:         r.hasSeenLateDelivery.Load() || r.hasWaitedOutLease.Load(),
 		IsDrainStated:    r.Target.Drain.IsStated(),
+		DeclinesByItself: r.declinesByItself.Load(),
 		SharedSetup:      r.sharedSetup.Load(),
 		Confirmed:        r.realWaits.confirmedProperties(),
 	}

@@ -120,6 +120,7 @@ type Run struct {
 	realWaits        realWaits
 	places           *placeSearch // nil unless a person waits for the result
 	skippedTime      atomic.Int64 // a time.Duration
+	declinesByItself atomic.Bool  // see [gate.Question.DeclinesByItself]
 	// hasSeenLateDelivery is true once a trial has passed after its event or effect had to wait for a time in a row.
 	hasSeenLateDelivery atomic.Bool
 	// hasWaitedOutLease is true once a trial has passed after its publisher had polled past an event for a long time. A

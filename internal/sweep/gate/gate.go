@@ -43,7 +43,7 @@ type Decision struct {
 // MaxTries is how often in a row a trial is attempted while the servers fail.
 const MaxTries = 3
 
-// Decide returns the next step for a scenario that has had these trials. Each reason but [ServersFailed] repeats it at most once.
+// Decide returns the next step for a scenario that has had these trials. Each reason but [ServersFailed] and [Declined] repeats it at most once.
 func Decide(q Question, trials []Trial) Decision {
 	if len(trials) == 0 {
 		return Decision{Step: Execute, Scenario: q.Scenario, Options: q.fastOptions()}
@@ -53,7 +53,7 @@ func Decide(q Question, trials []Trial) Decision {
 		return s.conclude(len(trials) - 2)
 	}
 	for _, r := range rules() {
-		if r.reason != ServersFailed && s.hasRepeatedFor(r.reason) {
+		if r.reason != ServersFailed && r.reason != Declined && s.hasRepeatedFor(r.reason) {
 			continue
 		}
 		if o, applies := r.repeat(s); applies {

@@ -76,6 +76,14 @@ var rows = map[string]struct {
 	"a race in a short trial": {short, []traits{{ghost}, {}}, "short-wait unknown 0"},
 	"a new loss in a chain":   {Question{Purpose: ForChain, ExpectsViolation: true}, []traits{{loses}, {}}, "short-wait pass 1"},
 
+	"a consumer that gives up":    {cell, []traits{{declines("o1")}}, "declined declined fail 2"},
+	"a decline by chance":         {cell, []traits{{declines("o1")}, {}}, "declined unknown 0"},
+	"two declines by chance":      {cell, []traits{{declines("o1")}, {declines("o1")}, {}}, "declined declined unknown 0"},
+	"declines of other orders":    {cell, []traits{{declines("o1")}, {declines("o2")}}, "declined unknown 0"},
+	"a consumer that may decline": {Question{DeclinesByItself: true}, []traits{{declines("o1")}}, "unknown 0"},
+	"a loss beside a decline":     {Question{DeclinesByItself: true}, []traits{{declines("o1"), loses}}, "fail 0"},
+	"a known decline":             {short, []traits{{declines("o1"), wellKnown}}, "fail 0"},
+
 	"a pass on a shared setup": {shared, []traits{{}}, "pass 0"},
 	"a bug on a shared setup":  {shared, []traits{{loses}}, "shared-setup fail 1"},
 	"a broken shared setup":    {shared, []traits{{loses}, {}, {loses}}, "shared-setup setup-control pass 1"},
@@ -152,11 +160,27 @@ func TestAConfirmationWaitsInFullOnTheRealClock(t *testing.T) {
 }
 
 func TestUnknownSaysWhy(t *testing.T) {
-	for name, want := range map[string]string{"a lock of an hour": "takes 1h0m0s", "a lock in a long outage": "outage is too long", "a race on a shared setup": "may be a race"} {
+	for name, want := range map[string]string{
+		"a lock of an hour": "takes 1h0m0s", "a lock in a long outage": "outage is too long", "a race on a shared setup": "may be a race",
+		"a decline by chance": "by chance", "a consumer that may decline": "without a fault too",
+	} {
 		d, _ := play(rows[name].question, inOrder(rows[name].trials...))
 		if why := (triage.Trial{Judgement: d.Judgement}).WhyUnknown(); d.Step != SayUnknown || !strings.Contains(why, want) {
 			t.Errorf("%s: %s, because %q", name, d.Step, why)
 		}
+	}
+}
+
+func TestOnlyATrialWithoutFaultsShowsThatAConsumerDeclinesByItself(t *testing.T) {
+	var calm Trial
+	if calm.DeclinesWithoutFault() {
+		t.Error("a trial without a decline shows one")
+	}
+	declines("o1")(&calm)
+	hit := calm
+	hit.Scenario.Faults = []faults.Fault{{Do: faults.Kill}}
+	if !calm.DeclinesWithoutFault() || hit.DeclinesWithoutFault() {
+		t.Errorf("got %t without a fault, and %t with one", calm.DeclinesWithoutFault(), hit.DeclinesWithoutFault())
 	}
 }
 

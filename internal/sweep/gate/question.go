@@ -52,6 +52,8 @@ type Question struct {
 	HasLease bool
 	// IsDrainStated is true if the manifest states a deadline. No timer then excuses a longer wait.
 	IsDrainStated bool
+	// DeclinesByItself is true if a consumer has declined an order in a trial without faults.
+	DeclinesByItself bool
 	// SharedSetup is nil if each trial has to run the setup itself.
 	SharedSetup *trial.SharedSetup
 	// Confirmed lists the properties whose violation has outlasted a real timer in this run.

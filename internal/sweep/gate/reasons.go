@@ -24,6 +24,7 @@ const (
 	RealTimer        Reason = "real-timer"         // a role may have waited for a timer that does not skip
 	MovedTimestamps  Reason = "moved-timestamps"   // a probe that changed the rows may have caused a violation
 	ShortWait        Reason = "short-wait"         // a shortened wait, an early probe or a forced redelivery may have decided
+	Declined         Reason = "declined"           // a consumer may have declined an order by chance, and not for the fault
 	Inconclusive     Reason = "inconclusive"       // the trial has not shown what it was executed for
 	SetupControl     Reason = "setup-control"      // only the shared setup has failed: does it fail without the faults too?
 )
@@ -49,6 +50,7 @@ func rules() []rule {
 		{RealTimer, state.repeatBeyondTimer},
 		{MovedTimestamps, state.repeatWithoutMove},
 		{ShortWait, state.repeatWithFullWaits},
+		{Declined, state.repeatDecline},
 		{Inconclusive, state.repeatForVerdict},
 		{SetupControl, state.repeatWithoutFaults},
 	}

@@ -13,18 +13,18 @@ type violation struct {
 	properties.Violation
 	property  string
 	isClaimed bool
-	// doubt names the shortcut that may have caused it. It is empty if the violation is proven.
+	// doubt names what else may have caused it, such as a shortcut. It is empty if the violation is proven.
 	doubt Reason
 	// timer is set if the doubt is [RealTimer].
 	timer *Timer
 }
 
 // violationsOf returns the violations of a trial, in the order of its judgement.
-func (q Question) violationsOf(t Trial) (list []violation) {
+func (s state) violationsOf(t Trial) (list []violation) {
 	if !t.hasViolation() {
 		return nil
 	}
-	timers, hasMovedEarly := q.timersNotOutlasted(t), t.hasMovedTimeEarly()
+	timers, hasMovedEarly, declines := s.timersNotOutlasted(t), t.hasMovedTimeEarly(), t.declines()
 	for _, p := range t.Judgement.Results {
 		for _, found := range p.Violations {
 			v := violation{Violation: found, property: p.Property, isClaimed: p.Claimed}
@@ -32,9 +32,11 @@ func (q Question) violationsOf(t Trial) (list []violation) {
 			switch {
 			case t.NeedsRealClock:
 				v.doubt = ClockNotFollowed
-			case timer >= 0 && !slices.Contains(q.Confirmed, p.Property):
+			case isDecline(found, declines) && s.mayBeChance(t, found):
+				v.doubt = Declined
+			case timer >= 0 && !slices.Contains(s.Confirmed, p.Property):
 				v.doubt, v.timer = RealTimer, &timers[timer]
-			case q.hasShortened(t) && !t.IsWellKnown, hasMovedEarly && (p.Claimed || p.Warning):
+			case s.hasShortened(t) && !t.IsWellKnown, hasMovedEarly && (p.Claimed || p.Warning):
 				v.doubt = ShortWait
 			case t.HasReusedSetup:
 				v.doubt = SharedSetup
@@ -81,13 +83,13 @@ func (s state) hasUnexplainedFailure(t Trial) bool {
 		case v.doubt == ShortWait:
 			return !v.isDelay() && !t.hasMovedTime()
 		}
-		return v.doubt == SharedSetup && !isSetupBroken
+		return v.doubt == Declined || v.doubt == SharedSetup && !isSetupBroken
 	})
 }
 
 // provenJudgement returns the trial's judgement with only its proven violations. The others become reasons for unknown.
-func (q Question) provenJudgement(t Trial) properties.Judgement {
-	j, all := t.Judgement, q.violationsOf(t)
+func (s state) provenJudgement(t Trial) properties.Judgement {
+	j, all := t.Judgement, s.violationsOf(t)
 	if !slices.ContainsFunc(all, func(v violation) bool { return v.doubt != "" }) {
 		return j
 	}
@@ -96,7 +98,7 @@ func (q Question) provenJudgement(t Trial) properties.Judgement {
 	}
 	for i, p := range j.Results {
 		count := len(p.Violations)
-		j.Results[i], all = q.provenResult(t, p, all[:count]), all[count:]
+		j.Results[i], all = s.provenResult(t, p, all[:count]), all[count:]
 		if p.Claimed {
 			j.Verdict = j.Verdict.Worse(j.Results[i].Verdict)
 		}
@@ -104,7 +106,7 @@ func (q Question) provenJudgement(t Trial) properties.Judgement {
 	return j
 }
 
-func (q Question) provenResult(t Trial, p properties.Result, violations []violation) properties.Result {
+func (s state) provenResult(t Trial, p properties.Result, violations []violation) properties.Result {
 	p.Violations = nil
 	for _, v := range violations {
 		if v.doubt == "" {
@@ -113,16 +115,18 @@ func (q Question) provenResult(t Trial, p properties.Result, violations []violat
 	}
 	if len(violations) > 0 && len(p.Violations) == 0 {
 		p.Verdict, p.Warning = properties.UnknownResult, false
-		p.Why = append([]string{violations[0].Summary + ", but " + q.describeDoubt(t, violations[0])}, p.Why...)
+		p.Why = append([]string{violations[0].Summary + ", but " + s.describeDoubt(t, violations[0])}, p.Why...)
 	}
 	return p
 }
 
-func (q Question) describeDoubt(t Trial, v violation) string {
+func (s state) describeDoubt(t Trial, v violation) string {
 	const mayBeRace = ", and a repeat did not show it: it may be a race, so replay the scenario with --times 10"
 	switch v.doubt {
 	case RealTimer:
-		return v.timer.describe() + ", and " + cmp.Or(q.whyCannotOutlast(t, *v.timer), "the trial in real time has not outlasted it")
+		return v.timer.describe() + ", and " + cmp.Or(s.whyCannotOutlast(t, *v.timer), "the trial in real time has not outlasted it")
+	case Declined:
+		return s.describeChance()
 	case SharedSetup:
 		return "the trial began from the setup of an earlier one" + mayBeRace
 	case ShortWait:

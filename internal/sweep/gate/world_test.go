@@ -2,6 +2,7 @@ package gate
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -23,6 +24,16 @@ func violates(property string, v properties.Violation) trait {
 	return func(t *Trial) {
 		t.Judgement.Verdict = properties.Fail
 		t.Judgement.Results = append(t.Judgement.Results, properties.Result{Property: property, Claimed: true, Verdict: properties.Fail, Violations: []properties.Violation{v}})
+	}
+}
+
+// declines makes a consumer write the status failed for an order, in place of its effect.
+func declines(order string) trait {
+	return func(t *Trial) {
+		id := fmt.Sprintf("%p %s", t, order) // each trial has other ids
+		violates(properties.AppliedOnce, properties.Violation{Outcome: history.Lost, Consumer: "billing", Order: order, EventID: id})(t)
+		effect := history.Effect{EventID: id, Consumer: "billing", Instead: "set payments.status = failed"}
+		has(history.Event{Ledger: &history.Ledger{Name: history.LedgerApplied, Applied: []history.Effect{effect}}})(t)
 	}
 }
 
