@@ -181,7 +181,7 @@ func generalRules(c causeChecks) []causeRule {
 		{once, hangs, timeout},
 		{once, idlesAfterRefusal, idle},
 		{once, func() bool { return app.trace.mistake.Kind == history.AppliedStale }, Cause{staleApplied, "The consumer lets an event overwrite the state that a newer event of the same customer has written.", "Store the event's version with the state, and change the state only for a higher version, in one statement."}},
-		{properties.OKMeansCommitted, app.answeredAfterFailure, Cause{okAfterError, "The app answers ok although the order's transaction has failed.", "Check the result of every statement and of the commit, and answer with an error if one fails. A deferred commit must return its error too."}},
+		{properties.OKMeansCommitted, app.answeredAfterFailure, Cause{okAfterError, "The app answers ok although the order's transaction has failed.", "Check the result of every statement and of the commit, and answer with an error if one fails. A deferred commit must return its error too. If the answer's body does report the error, give the request the key success."}},
 		{properties.OKMeansCommitted, app.answeredBeforeCommit, Cause{"ok-before-commit", "The app answers ok before " + db + " has confirmed the commit.", "Answer after the commit has returned. If the order is only accepted, answer with HTTP status 202."}},
 		{properties.TakesOrders, c.errors.isReadOnlyError, readOnly},                    // the rule has checked that the app kept the connection
 		{properties.PositionNeverPassesDelivery, func() bool { return true }, position}, // the rule checks exactly this bug

@@ -179,7 +179,7 @@ func (o *offer) explainUnusable() error {
 	if len(exchanges) == 0 && o.requestCount > 0 {
 		return Error{fmt.Errorf("the service answered no request before its client gave up\n%s", o.app.LogTail())}
 	} else if len(exchanges) == 0 {
-		return Error{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port", r.proxy.Port)}
+		return Error{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port; only HTTP/1 is recorded, so give a gRPC call as --request 'grpcurl ...'", r.proxy.Port)}
 	}
 	if i := slices.IndexFunc(exchanges, hasFailed); i >= 0 {
 		if advice := r.AdviceOnStub(o.Live.Instances.Attempts(), manifest.RoleApp); advice != "" {

@@ -1,13 +1,14 @@
 package routes
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
-	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -24,8 +25,6 @@ func requestOf(x har.Exchange) manifest.Request {
 	return r
 }
 
-var plainValuePattern = lazyregexp.New(`^(true|0|200|(?i:ok|success))$`)
-
 // withAnswer makes the request accept only an answer like the one that it has got.
 func withAnswer(r manifest.Request, x har.Exchange) answered {
 	if x.Status < http.StatusOK || x.Status >= http.StatusBadRequest {
@@ -36,12 +35,7 @@ func withAnswer(r manifest.Request, x har.Exchange) answered {
 	if fields["id"] != nil {
 		r.Success = "body:$.id"
 	}
-	for _, name := range []string{"code", "status", "ok", "success"} {
-		if value := fmt.Sprint(fields[name]); plainValuePattern.MatchString(value) {
-			r.Success = "body:$." + name + " == " + value
-		}
-	}
-	r.Accepted = []int{x.Status}
+	r.Success, r.Accepted = cmp.Or(request.SuccessRule(x.Answer.Body), r.Success), []int{x.Status}
 	// Many services answer 200 after an error too, with a page or a body that says so.
 	return answered{request: r, promisesCommit: r.Success != "" || x.Status == http.StatusCreated || x.Status == http.StatusNoContent}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -151,6 +152,9 @@ func (w *Watcher) takeRequests() {
 	}
 	f.PlaceSteps, f.Place = plainRequests(w.place[:len(w.place)-1]), *last
 	for i, o := range w.kept {
+		if w.MayChangeRequest && len(o.sample) > 0 {
+			o.last().Success = cmp.Or(o.last().Success, request.SuccessRule(o.sample[len(o.sample)-1].answer.Body))
+		}
 		f.Operations.List[i+1].Request = plainRequests(o.requests)
 	}
 }

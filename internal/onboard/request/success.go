@@ -1,0 +1,23 @@
+package request
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+)
+
+var goodNewsPattern = lazyregexp.New(`^(true|0|200|(?i:ok|success))$`)
+
+// SuccessRule returns a condition on the field by which an answer says that its request has worked, or "" if it has none.
+// A service with such a field reports its errors there too, and with the status of a success.
+func SuccessRule(body []byte) (rule string) {
+	var fields map[string]any
+	_ = json.Unmarshal(body, &fields) // any other body has no fields
+	for _, name := range []string{"code", "status", "ok", "success"} {
+		if value := fmt.Sprint(fields[name]); goodNewsPattern.MatchString(value) {
+			rule = "body:$." + name + " == " + value
+		}
+	}
+	return rule
+}
