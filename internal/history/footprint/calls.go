@@ -113,13 +113,46 @@ func (a *account) addCall(w write, causes []*event, areAll bool) {
 		return
 	}
 	isNamed := len(w.byID)+len(w.byOrder) > 0
+	var others []*event
 	if !areAll && (!isNamed || hasTwoOfOneOrder(causes)) {
 		served := a.likeliest(causes)
-		a.markDoubtful(lists.Keep(causes, func(e *event) bool { return e != served && e.mayShareCallWith(served) }))
+		others = lists.Keep(causes, func(e *event) bool { return e != served && e.mayShareCallWith(served) })
+		a.markDoubtful(others)
 		causes = []*event{served}
 	}
 	for _, e := range causes {
-		a.shareByEvent[e].addCall(w)
+		if isNamed {
+			a.passOnGuessedCall(e)
+			a.shareByEvent[e].addCall(w)
+		} else {
+			a.shareByEvent[e].addGuessedCall(&guessedCall{w, others})
+		}
+	}
+}
+
+// guessedCall is a call that names nothing, with the other events that may have caused it.
+type guessedCall struct {
+	write
+	others []*event
+}
+
+func (s *share) addGuessedCall(g *guessedCall) {
+	before := s.got
+	if s.addCall(g.write); s.got > before {
+		s.guess = g
+	}
+}
+
+// passOnGuessedCall gives an event's guessed call to another event that lacks one. A call that names the event is then no repeat.
+func (a *account) passOnGuessedCall(e *event) {
+	s := a.shareByEvent[e]
+	if s.guess == nil || a.lacks(e) {
+		return
+	}
+	if lacking := lists.Keep(s.guess.others, a.lacks); len(lacking) > 0 {
+		a.shareByEvent[lastDelivered(lacking)].addGuessedCall(s.guess)
+		s.calls = slices.DeleteFunc(s.calls, func(row outboxrow.Row) bool { return slices.Equal(row, s.guess.Row) })
+		s.got, s.guess = s.got-1, nil
 	}
 }
 

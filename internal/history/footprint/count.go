@@ -109,6 +109,8 @@ type share struct {
 	calls                            []outboxrow.Row
 	keys                             []string
 	isRepeated, isRepeatedWithoutKey bool
+	// guess is the last of those calls that has named nothing, or nil.
+	guess *guessedCall
 }
 
 func uncounted(e manifest.Effect) manifest.Effect {

@@ -283,6 +283,17 @@ func TestTheLogContradictsAQuery(t *testing.T) {
 	}
 }
 
+func TestACallThatNamesNothingLeavesRoomForOneThatNamesItsEvent(t *testing.T) {
+	const batch = "get 1; get 2; get 3; POST /paid text=hello; POST /paid ref=o2; POST /paid ref=o3"
+	for steps, isRepeated := range map[string]bool{batch: false, batch + "; POST /paid ref=o3": true} {
+		r := recordOf(strings.Split(steps, "; ")...)
+		outcomes := Count(r, footprintOf("call hook /paid"))
+		if describe(outcomes) != "111" || len(outcomes[2].Unkeyed) > 0 != isRepeated || len(Learn(r)) == 0 != isRepeated {
+			t.Errorf("%s: got %+v, and learned %v", steps, outcomes, Learn(r))
+		}
+	}
+}
+
 func TestADeclineThatIsReportedIsAnOutcome(t *testing.T) {
 	for steps, want := range map[string]string{
 		"update orders ref=o1 status=failed; POST /paid ref=o1":                    "1",
