@@ -9,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -31,16 +32,22 @@ func TestAnOldRowThatCannotBeReadIsNamed(t *testing.T) {
 }
 
 func TestARetryWithAnotherEventIDIsAnotherEvent(t *testing.T) {
-	for header, want := range map[string]bool{"Event-Id": true, "X-Delivery-Id": false, "message-id": false} {
+	for _, c := range []struct {
+		kind   brokers.Kind
+		header string
+		want   bool
+	}{
+		{brokers.NATS, "X-Event-Id", true}, {brokers.NATS, "X-Delivery-Id", false}, {brokers.NATS, "Message-Id", true}, {brokers.RabbitMQ, "message-id", false},
+	} {
 		l := shopLesson(1)
 		attempt := func(n int) manifest.Message {
 			m := l.Sent[0].Message
-			m.Header = map[string][]string{header: {fmt.Sprint("5f0c7e52-93b4-4d6a-8c7e-77d3a4b5c6d", n)}}
+			m.Header = map[string][]string{c.header: {fmt.Sprint("5f0c7e52-93b4-4d6a-8c7e-77d3a4b5c6d", n)}}
 			return m
 		}
-		l.Sent[0].Message, l.Delivered = attempt(0), nil
-		read := mustLearn(t, l).Reader(broker, "o1")
-		wantEqual(t, header, read(attempt(1))[0].ID != read(attempt(2))[0].ID, want)
+		l.Sent[0].Message, l.Sent[0].Destination.Kind, l.Delivered = attempt(0), c.kind, nil
+		read := mustLearn(t, l).Reader(l.Sent[0].Destination, "o1")
+		wantEqual(t, c.header, read(attempt(1))[0].ID != read(attempt(2))[0].ID, c.want)
 	}
 }
 

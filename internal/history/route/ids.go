@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
@@ -52,6 +53,14 @@ func storesEventID(row outboxrow.Change, f fieldrule.Field) bool {
 // eventIDPattern matches the names of an event's own id. It leaves out those of a delivery, and the message-id that clients add.
 var eventIDPattern = lazyregexp.New(`(?i)(event|outbox|webhook|nats-msg|^ce)[-_]?(uu)?id$|idempoten|dedup`)
 
+var messageIDPattern = lazyregexp.New(`(?i)^message[-_]?id$`)
+
+// isOwnIDName counts a message-id too, unless the destination's clients add one by themselves, as those of AMQP and SMTP do.
+func (e event) isOwnIDName(name string) bool {
+	d := brokers.Of(e.Destination.Kind)
+	return eventIDPattern.MatchName(name) || messageIDPattern.MatchName(name) && !d.HasExchanges && !d.TakesMail
+}
+
 // useOwnIDs names an event by the id that its relay makes up, so that a retry with another id shows. A consumer's effects say more,
 // and a receiver that also gets a stored id can go by that one.
 func (r *Route) useOwnIDs(events []event, rows []*write, delivered []event) {
@@ -62,7 +71,7 @@ func (r *Route) useOwnIDs(events []event, rows []*write, delivered []event) {
 			continue
 		}
 		e, stored := events[at], append(keysOf(rows[at].Change), valuesOf(rows[at].Change)...)
-		ids := lists.Keep(e.fields, func(f fieldrule.Field) bool { return eventIDPattern.MatchName(f.Name) && hasGeneratedPart(f.Value) })
+		ids := lists.Keep(e.fields, func(f fieldrule.Field) bool { return e.isOwnIDName(f.Name) && hasGeneratedPart(f.Value) })
 		isStored := func(f fieldrule.Field) bool { return slices.Contains(stored, f.Value) }
 		if len(ids) == 0 || slices.ContainsFunc(ids, isStored) || e.hasPrimaryKeyOf(rows[at].Change) {
 			continue
