@@ -57,6 +57,9 @@ func (f *Finder) Of(order string) []Step {
 		publish.Kind = Effect
 	}
 	later := f.sagaSteps(t)
+	if t.isRelayedByConsumer() {
+		later = withoutSteps(later, marks)
+	}
 	return slices.Concat(steps, []Step{publish}, t.publishesElsewhere(), withoutSteps(marks, later), later)
 }
 
@@ -119,7 +122,9 @@ func (t *trace) publishesElsewhere() (steps []Step) {
 
 // changesOnPath returns those changes of a transaction that move the order's event along.
 func (f *Finder) changesOnPath(t *trace, tx history.Transaction) []history.Changed {
-	if t.isAfterPublish(tx) && !t.mayBeMark(tx) || tx.CommittedBy.ArrivedFrom(faults.Consumer) {
+	isOfItsRelay := t.isRelayedByConsumer() && slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool { return slices.Contains(f.tables, r.Table) })
+	isEffect := tx.CommittedBy.ArrivedFrom(faults.Consumer) && !isOfItsRelay
+	if t.isAfterPublish(tx) && !t.mayBeMark(tx) || isEffect {
 		return nil
 	}
 	return slices.DeleteFunc(tx.Changes(), func(r history.Changed) bool {

@@ -43,6 +43,9 @@ func (f *Finder) newRecord() Record {
 	v := f.view
 	r := Record{OrderTable: v.Trial.OrderTable, Publisher: v.Publisher(), Entries: entriesOf(v.Commits()), IsPolledBy: f.isPolledBy}
 	for _, t := range f.traces {
+		if t.isRelayedByConsumer() {
+			r.Publisher = faults.Consumer
+		}
 		trail := t.trail()
 		trail.Entries = entriesOf(t.commits)
 		r.Trails = append(r.Trails, trail)

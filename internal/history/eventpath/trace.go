@@ -32,7 +32,7 @@ func newTrace(v *history.View, callIndex int) *trace {
 	if v.Trial.HasHandlers() && call.Call.Op == history.OpPlace {
 		t.publish = t.exchanges.First(v.FindEffectWrites().IsWrite)
 	} else {
-		t.publish = v.ExchangesAsSent().First(t.isPublishedBy)
+		t.publish = v.ExchangesAsSent().First(t.mayBeFirstPublish)
 	}
 	return t
 }
@@ -54,8 +54,16 @@ func traceBetween(v *history.View, order string, begin, end time.Duration) *trac
 }
 
 func (t *trace) isPublishedBy(x *history.Exchange) bool {
-	isPublish := x.SentKind() == label.KindPublish && x.Role() != faults.Consumer
-	return isPublish && x.Arrival() != nil && t.isCarriedBy(x)
+	return x.Role() != faults.Consumer && t.mayBeFirstPublish(x)
+}
+
+// mayBeFirstPublish counts a consumer's publish too. If that comes before any other, its process is also the relay.
+func (t *trace) mayBeFirstPublish(x *history.Exchange) bool {
+	return x.SentKind() == label.KindPublish && x.Arrival() != nil && t.isCarriedBy(x)
+}
+
+func (t *trace) isRelayedByConsumer() bool {
+	return t.publish != nil && t.publish.Role() == faults.Consumer
 }
 
 func (t *trace) isCarriedBy(x *history.Exchange) bool {

@@ -120,13 +120,22 @@ type stepSpan struct {
 
 func parseRecording(rec Recording) *parsedRun {
 	t := history.ReadTraffic(rec.History)
-	r := &parsedRun{Run: rec.Run, traffic: t, exchanges: t.Completed, steps: stepSpans(rec.Run.Scenario, t), publisherRole: t.View.Publisher(), hasReplicas: map[faults.Role]bool{}}
+	r := &parsedRun{Run: rec.Run, traffic: t, exchanges: t.Completed, steps: stepSpans(rec.Run.Scenario, t), publisherRole: publisherIn(t), hasReplicas: map[faults.Role]bool{}}
 	r.finder = sync.OnceValue(func() *eventpath.Finder { return eventpath.NewFinder(t.View) })
 	for _, e := range r.exchanges {
 		r.hasReplicas[e.Process()] = r.hasReplicas[e.Process()] || e.Link.Index > 0
 		r.usesReplicationStream = r.usesReplicationStream || e.Kind == label.KindXLogData
 	}
 	return r
+}
+
+// publisherIn returns the role that has published first. That is a consumer if its process also relays the outbox.
+func publisherIn(t *history.Traffic) faults.Role {
+	first := t.View.ExchangesAsSent().First(func(x *history.Exchange) bool { return len(x.CarriedEvents) > 0 })
+	if first != nil && first.SentKind() == label.KindPublish && first.Role() == faults.Consumer {
+		return faults.Consumer
+	}
+	return t.View.Publisher()
 }
 
 // parseForOptions is [parseRecording] for the user's options. In a filter such as "commit" #2, the number counts all commits.
