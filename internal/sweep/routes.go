@@ -197,7 +197,7 @@ func (r *Run) whyRunIsLeftOut(run plan.Run, t triage.Trial, err error) string {
 		return "without any fault, " + strings.TrimSpace(failure.Instance+" "+failure.What)
 	case err != nil || t.InfraErr != nil:
 	case t.Judgement.Verdict == properties.UnknownResult:
-		return "without any fault, " + t.WhyUnknown()
+		return "without any fault, " + cmp.Or(triage.FirstReasons(t), t.WhyUnknown())
 	case route.HasLostOutput, plan.IsResendRun(run.Name):
 	case isRouteRun, run.Name == plan.RunStepwise && !route.CountsPending: // without an outbox, a repeat may owe less by design
 		return describeOtherFootprint(t.Judgement)

@@ -53,6 +53,9 @@ func (t *tally) noteDeclined(a *account, tx transaction, w write) {
 	written := a.effect
 	written.Value = c.Value
 	causes, _ := tx.causesOf(w, func(e *event) bool { return a.shareByEvent[e] != nil })
+	if lacking := lists.Keep(a.open, a.lacks); tx.namesNothing() && len(lacking) > 0 {
+		causes = []*event{lastDelivered(lacking)}
+	}
 	wasEverHit := slices.ContainsFunc(t.faults, func(f Span) bool { return f.From <= tx.at })
 	for _, e := range causes {
 		followsFault := slices.ContainsFunc(t.faults, func(f Span) bool { return f.From <= tx.at && e.firstDeliveryAt <= f.To })

@@ -320,6 +320,15 @@ func TestASilentDeclineFailsOnlyAfterAFault(t *testing.T) {
 	}
 }
 
+func TestADeclineThatNamesNothingBelongsToAnOpenEvent(t *testing.T) {
+	for status, want := range map[string]string{"failed": "set orders.status = failed", "busy": ""} {
+		outcomes := Count(recordOf("get 1", "fault", "update orders ref=x status="+status), footprintOf("set orders.status = paid"))
+		if describe(outcomes) != "0" || outcomes[0].Instead != want {
+			t.Errorf("%s: got %+v", status, outcomes)
+		}
+	}
+}
+
 func TestAConsumerThatDeclinesEveryEventEarnsNoPass(t *testing.T) {
 	declined := forOrders(3, "get N; update orders ref=oN status=failed; POST /paid ref=oN")
 	for status, want := range map[string]string{"failed": "????", "paid": "1111"} {
