@@ -58,7 +58,8 @@ var messageIDPattern = lazyregexp.New(`(?i)^message[-_]?id$`)
 // isOwnIDName counts a message-id too, unless the destination's clients add one by themselves, as those of AMQP and SMTP do.
 func (e event) isOwnIDName(name string) bool {
 	d := brokers.Of(e.Destination.Kind)
-	return eventIDPattern.MatchName(name) || messageIDPattern.MatchName(name) && !d.HasExchanges && !d.TakesMail
+	mayBeOfClient := d.HasExchanges || d.TakesMail
+	return eventIDPattern.MatchName(name) || messageIDPattern.MatchName(name) && !mayBeOfClient
 }
 
 // useOwnIDs names an event by the id that its relay makes up, so that a retry with another id shows. A consumer's effects say more,
