@@ -17,3 +17,11 @@ func TestSuccessRule(t *testing.T) {
 		}
 	}
 }
+
+func TestAnswersThatDifferHaveNoSuccessRule(t *testing.T) {
+	for second, want := range map[string]string{`{"code":0,"id":2}`: "body:$.code == 0", `{"code":1}`: "", `{"code":200}`: ""} {
+		if got := SuccessRule([]byte(`{"code":0}`), []byte(second)); got != want {
+			t.Errorf("%s: got %q, want %q", second, got, want)
+		}
+	}
+}

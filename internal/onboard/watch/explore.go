@@ -34,6 +34,8 @@ type operation struct {
 	given service.GivenRequest
 	// sample has the answers to the requests for one order.
 	sample []exchange
+	// successRule fits the answers for all orders on which the operation was watched.
+	successRule string
 	// addsRowToOrders means that the table of the orders got another row with the order's name, as an event store does.
 	addsRowToOrders bool
 	events          infer.OperationEvents
@@ -42,6 +44,15 @@ type operation struct {
 }
 
 func (o *operation) last() *manifest.Request { return o.requests[len(o.requests)-1] }
+
+// takeSample keeps the orders on which the operation has just worked.
+func (o *operation) takeSample(orders []*trackedOrder, sample []exchange) {
+	var bodies [][]byte
+	for _, order := range orders {
+		bodies = append(bodies, order.exchanges[len(order.exchanges)-1].answer.Body)
+	}
+	o.orders, o.sample, o.successRule = orders, sample, request.SuccessRule(bodies...)
+}
 
 // chain returns the operations from the one that creates the order to this one.
 func (o *operation) chain() []*operation {
@@ -248,7 +259,8 @@ func (x *explorer) tryAsCreator(ctx context.Context, o *operation) (whyNot strin
 		areDistinct := x.Found.Place.ID == "" || orders[0].ID != orders[1].ID
 		if study.HasRow(&orders[0].Timeline) && study.HasRow(&orders[1].Timeline) && areDistinct {
 			setOperation(orders, o.name)
-			o.orders, o.sample, x.operations = orders, orders[0].exchanges, append(x.operations, o)
+			o.takeSample(orders, orders[0].exchanges)
+			x.operations = append(x.operations, o)
 			return "", x.settle(ctx, orders)
 		}
 	}

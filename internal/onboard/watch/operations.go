@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/infer"
-	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -152,8 +151,8 @@ func (w *Watcher) takeRequests() {
 	}
 	f.PlaceSteps, f.Place = plainRequests(w.place[:len(w.place)-1]), *last
 	for i, o := range w.kept {
-		if w.MayChangeRequest && len(o.sample) > 0 {
-			o.last().Success = cmp.Or(o.last().Success, request.SuccessRule(o.sample[len(o.sample)-1].answer.Body))
+		if w.MayChangeRequest {
+			o.last().Success = cmp.Or(o.last().Success, o.successRule)
 		}
 		f.Operations.List[i+1].Request = plainRequests(o.requests)
 	}

@@ -132,18 +132,13 @@ func (w *Watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
 		return nil, w.errNoRow()
 	}
 	if w.MayChangeRequest {
-		w.Found.Place.Success = cmp.Or(r.Success, sharedSuccessRule(seen.Orders))
+		var bodies [][]byte
+		for _, o := range seen.Orders {
+			bodies = append(bodies, o.Answer.Body)
+		}
+		w.Found.Place.Success = cmp.Or(r.Success, request.SuccessRule(bodies...))
 	}
 	return seen.Orders, nil
-}
-
-// sharedSuccessRule returns "" if the answers differ, because a field such as code may hold a number of the order.
-func sharedSuccessRule(orders []infer.Order) string {
-	rule := request.SuccessRule(orders[0].Answer.Body)
-	if slices.ContainsFunc(orders, func(o infer.Order) bool { return request.SuccessRule(o.Answer.Body) != rule }) {
-		return ""
-	}
-	return rule
 }
 
 func (w *Watcher) errNoNewRow() *target.TargetError {

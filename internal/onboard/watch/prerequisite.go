@@ -202,7 +202,8 @@ func (x *explorer) judgeAttempt(ctx context.Context, o *operation, orders []*tra
 	case o.changes == "":
 		result = attemptResult{kind: changedNothing, why: "no single commit before its answer changed a row of the order, except perhaps in the outbox"}
 	default:
-		o.orders, o.sample, o.addsRowToOrders = orders, orders[0].exchanges[len(orders[0].exchanges)-len(o.requests):], len(added) > 0
+		o.takeSample(orders, orders[0].exchanges[len(orders[0].exchanges)-len(o.requests):])
+		o.addsRowToOrders = len(added) > 0
 		return attemptResult{kind: worked}, nil
 	}
 	setOperation(orders, "")
