@@ -179,13 +179,8 @@ func (t *Trial) KnownOutbox() []string {
 }
 
 // Publisher returns the role that takes events from the outbox to the broker: the relay, or the app if the target has
-// no relay process.
-func (t *Trial) Publisher() faults.Role {
-	if slices.Contains(t.Roles, string(faults.Relay)) {
-		return faults.Relay
-	}
-	return faults.App
-}
+// no relay process. It is the consumer if a consumer's process has done that work in the fault-free trial.
+func (t *Trial) Publisher() faults.Role { return HopOf(t, ProducerOf(t)).Role }
 
 // EndsAtDestination reports whether no consumer is meant to get the trial's events, so that there are no effects to read.
 func (t *Trial) EndsAtDestination() bool {

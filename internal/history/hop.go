@@ -28,12 +28,25 @@ type LearnedHop struct {
 	Marks []uint32 `json:"marks,omitempty"`
 }
 
-// HopOf returns the hop by which a role works off the outbox, or that of the consumers. A trial without a baseline has only what the
-// manifest implies.
+// ProducerOf returns the role that owes the events according to the manifest. Probes and waits name it for the outbox's hop, whichever
+// process does that hop, because [faults.Consumer] there stands for the effects.
+func ProducerOf(t *Trial) faults.Role {
+	if slices.Contains(t.Roles, string(faults.Relay)) {
+		return faults.Relay
+	}
+	return faults.App
+}
+
+// HopOf returns the hop that works off the outbox for [ProducerOf], and the hop that takes deliveries for the consumer. A trial without
+// a baseline has only what the manifest implies.
 func HopOf(t *Trial, role faults.Role) LearnedHop {
 	if t.Baseline != nil {
-		if i := slices.IndexFunc(t.Baseline.Hops, func(h LearnedHop) bool { return h.Role == role && h.Kind.TakesRow() != (role == faults.Consumer) }); i >= 0 {
+		isOwn := func(h LearnedHop) bool { return h.Role == role && h.Kind.TakesRow() != (role == faults.Consumer) }
+		if i := slices.IndexFunc(t.Baseline.Hops, isOwn); i >= 0 {
 			return t.Baseline.Hops[i]
+		}
+		if role == ProducerOf(t) && IsRelayedByConsumer(t.Baseline.Hops) {
+			return t.Baseline.Hops[0]
 		}
 	}
 	switch {
@@ -43,4 +56,9 @@ func HopOf(t *Trial, role faults.Role) LearnedHop {
 		return LearnedHop{Kind: HandlerHop, Role: role}
 	}
 	return LearnedHop{Kind: RelayHop, Role: role}
+}
+
+// IsRelayedByConsumer reports whether a consumer's process does the first hop after the request.
+func IsRelayedByConsumer(hops []LearnedHop) bool {
+	return len(hops) > 0 && hops[0].Kind == RelayHop && hops[0].Role == faults.Consumer
 }

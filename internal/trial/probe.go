@@ -91,7 +91,7 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 				return err
 			}
 		}
-		return p.Nemesis.Restart(probe.Role)
+		return p.Nemesis.Restart(recorder.Ask(p.Recorder, func(f *outlook.Fold, _ time.Duration) faults.Role { return f.ProcessRoleOf(probe.Role) }))
 	}
 	if p.HasNoExtraOrder {
 		p.record(probe)

@@ -39,12 +39,12 @@ const (
 // StartsOf counts the starts and the kills in the history of one trial. It leaves out the harness's own consumer,
 // which is no part of the target.
 func StartsOf(events []history.Event) (s Starts) {
-	var testedRoles []string
+	head := &history.Trial{}
 	nextCauseByInstance := map[string]StartCause{}
 	for _, e := range events {
 		switch {
 		case e.Trial != nil:
-			testedRoles = e.Trial.Roles
+			head = e.Trial
 		case e.Fault != nil && e.Fault.What == history.FaultFired:
 			kind := faults.Kind(e.Fault.Do)
 			if kind == faults.Kill {
@@ -55,11 +55,11 @@ func StartsOf(events []history.Event) (s Starts) {
 			}
 		case e.Probe != nil && e.Probe.Kind == history.ProbeRestart:
 			for instance := range nextCauseByInstance {
-				if history.RoleOf(instance) == e.Probe.Role {
+				if history.RoleOf(instance) == history.HopOf(head, e.Probe.Role).Role {
 					nextCauseByInstance[instance] = StartForProbe
 				}
 			}
-		case e.Process == nil || !slices.Contains(testedRoles, string(history.RoleOf(e.Process.Instance))):
+		case e.Process == nil || !slices.Contains(head.Roles, string(history.RoleOf(e.Process.Instance))):
 		case e.Process.What == history.ProcessExited:
 			nextCauseByInstance[e.Process.Instance] = StartAfterExit
 		case e.Process.What == history.ProcessStarted:

@@ -25,6 +25,7 @@ type hopChecks struct {
 
 func newHopChecks(t *orderTrace, role faults.Role) hopChecks {
 	learned := history.HopOf(t.view.Trial, role)
+	role = learned.Role
 	return hopChecks{trace: t, role: role, learned: learned, seen: eventpath.Hop{Kind: learned.Kind, Process: role}, lacksOutput: true, firstFault: t.firstFault(role)}
 }
 

@@ -60,8 +60,10 @@ func readProbes(h []history.Event, t *orderTrace, v properties.Violation) probeR
 	}
 	var starts []int
 	for _, e := range h {
-		if e.Probe != nil && e.Probe.Role == t.owingRole && !history.IsOnlyWait(e.Probe) {
-			r.list, starts = append(r.list, probe{Probe: *e.Probe, at: e.At}), append(starts, cmp.Or(e.Probe.Decided.Seq, e.Seq))
+		if e.Probe != nil && e.Probe.Role == t.probedRole && !history.IsOnlyWait(e.Probe) {
+			p := probe{Probe: *e.Probe, at: e.At}
+			p.Role = t.owingRole
+			r.list, starts = append(r.list, p), append(starts, cmp.Or(e.Probe.Decided.Seq, e.Seq))
 		}
 	}
 	earlierIDs, _ := t.ledgers.eventIDs(v.Order)

@@ -23,7 +23,7 @@ type publisherChecks struct {
 }
 
 func newPublisherChecks(t *orderTrace) publisherChecks {
-	p := publisherChecks{hopChecks: newHopChecks(t, t.view.Publisher())}
+	p := publisherChecks{hopChecks: newHopChecks(t, history.ProducerOf(t.view.Trial))}
 	outbox := eventpath.OutboxOf(t.view, eventpath.Hints{Tables: t.hop.tables})
 	p.outboxTables = outbox.PossibleTables(t.orderCommit)
 	holdsEvent := func(table string) bool { // without a path, the mark may also be in the order's own row

@@ -32,6 +32,8 @@ type orderTrace struct {
 	handler string
 	// owingRole is the role that should have published the event, or applied it.
 	owingRole faults.Role
+	// probedRole is the name of its hop in the probes.
+	probedRole faults.Role
 	ledgers   ledgers
 	exchanges history.Exchanges
 	commits   []history.Transaction
@@ -59,12 +61,13 @@ func newTrace(v *history.View, property string, violation properties.Violation) 
 		t.ledgers.brokerLog = slices.DeleteFunc(slices.Clone(t.ledgers.brokerLog), func(m history.Message) bool { return m.Handler != t.handler })
 	}
 	missingProperty := properties.NoLostEvent
-	if t.owingRole = v.Publisher(); violation.Consumer != "" {
-		t.owingRole, missingProperty = faults.Consumer, properties.AppliedOnce
+	if t.probedRole = history.ProducerOf(v.Trial); violation.Consumer != "" {
+		t.probedRole, missingProperty = faults.Consumer, properties.AppliedOnce
 	}
 	if t.state = violation.State; t.state != nil {
-		t.owingRole, missingProperty = v.Trial.StateKeeper, properties.AppliedOnce
+		t.probedRole, missingProperty = v.Trial.StateKeeper, properties.AppliedOnce
 	}
+	t.owingRole = history.HopOf(v.Trial, t.probedRole).Role
 	if property == properties.NoStall || property == properties.SurvivesSilentConnections {
 		t.property, t.cameInTheEnd = missingProperty, true
 	}

@@ -42,7 +42,7 @@ func (b *backlog) observe(e *history.Event, f *Fold) {
 	switch l := &f.ledgers; {
 	case e.Call != nil && !l.probeOrders[e.Call.Order], e.Fault != nil, e.Probe != nil && e.Probe.Kind == history.ProbeRestart:
 		*b = backlog{}
-	case e.Wire != nil && f.Limits.HasBulk && history.RoleBehind(e.Wire) == f.publisher:
+	case e.Wire != nil && f.Limits.HasBulk && history.RoleBehind(e.Wire) == f.health.processRoleOf(f.publisher):
 		b.observeWire(e.At, e.Wire, f)
 	case e.Ledger == nil:
 	case e.Ledger.Name == history.LedgerPending && e.Ledger.Pending != nil && b.pending.sinksTo(*e.Ledger.Pending):

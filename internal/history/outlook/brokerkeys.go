@@ -16,7 +16,7 @@ func (l Limits) OutlastsBrokerKey(ttl time.Duration) bool {
 // brokerKeyTime returns how much real time the role's longest lock in the broker may last, or 0.
 func (f *Fold) brokerKeyTime(role faults.Role) (longest time.Duration) {
 	for user, ttl := range f.brokerKeys.Expiring {
-		if user == role && f.Limits.OutlastsBrokerKey(ttl) {
+		if user == f.health.processRoleOf(role) && f.Limits.OutlastsBrokerKey(ttl) {
 			longest = max(longest, cmp.Or(ttl, LongestRealWait)+f.Limits.Deadline.Time)
 		}
 	}

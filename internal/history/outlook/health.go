@@ -14,6 +14,7 @@ type health struct {
 	firedAtByActiveFault map[int]time.Duration
 	processes            []*process // the latest process of each instance
 	guests               history.Guests
+	processRoleByRole    map[faults.Role]faults.Role
 	// briefServerFaults holds the active restarts and failovers that end as soon as the server is back.
 	briefServerFaults    map[int]bool
 	wasServerInterrupted bool
@@ -61,7 +62,7 @@ type process struct {
 func newHealth() health {
 	return health{
 		firedAtByActiveFault: map[int]time.Duration{}, briefServerFaults: map[int]bool{},
-		wasHitByFault: map[faults.Role]bool{}, slowestStartByRole: map[faults.Role]time.Duration{},
+		processRoleByRole: map[faults.Role]faults.Role{}, wasHitByFault: map[faults.Role]bool{}, slowestStartByRole: map[faults.Role]time.Duration{},
 	}
 }
 
@@ -246,10 +247,15 @@ func (h *health) undisturbedSince(now time.Duration, isDryRun bool) time.Duratio
 	return since
 }
 
+// processRoleOf returns the role of the processes that do a role's hop.
+func (h *health) processRoleOf(role faults.Role) faults.Role {
+	return cmp.Or(h.processRoleByRole[role], role)
+}
+
 // running returns the running processes of the role.
 func (h *health) running(role faults.Role) (list []*process) {
 	for _, p := range h.processes {
-		if h.guests.Runs(p.instance, role) && !p.hasEnded {
+		if h.guests.Runs(p.instance, h.processRoleOf(role)) && !p.hasEnded {
 			list = append(list, p)
 		}
 	}
@@ -329,5 +335,5 @@ func (h *health) stalledSince(since time.Duration) (total time.Duration) {
 
 // wasHit reports whether a fault has hit a process that does the role's work.
 func (h *health) wasHit(role faults.Role) bool {
-	return h.wasHitByFault[role] || slices.ContainsFunc(h.guests, func(g history.Guest) bool { return role == faults.Consumer && h.wasHitByFault[g.Host] })
+	return h.wasHitByFault[h.processRoleOf(role)] || slices.ContainsFunc(h.guests, func(g history.Guest) bool { return role == faults.Consumer && h.wasHitByFault[g.Host] })
 }

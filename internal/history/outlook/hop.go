@@ -12,7 +12,9 @@ import (
 // hop is the state of one [history.LearnedHop] during a wait: what it owes, and where its inputs are. The rule of waiting and the probes read
 // only this, so they treat an event that a relay owes like an effect that a consumer owes.
 type hop struct {
-	history.LearnedHop
+	Kind history.HopKind
+	// Role is the name of the hop in probes and reasons.
+	Role faults.Role
 	owed *debts
 	// isSettled means that no input is left by the hop's own account, which last changed at inputsChangedAt.
 	isSettled       bool
@@ -45,7 +47,7 @@ func (f *Fold) hopOf(role faults.Role) hop {
 func (f *Fold) outboxHop() hop {
 	l := &f.ledgers
 	return hop{
-		LearnedHop: history.HopOf(f.head, f.publisher), owed: &l.events, isSettled: l.isNothingPending(), inputsChangedAt: l.pendingChangedAt,
+		Kind: history.HopOf(f.head, f.publisher).Kind, Role: f.publisher, owed: &l.events, isSettled: l.isNothingPending(), inputsChangedAt: l.pendingChangedAt,
 		statements: &f.relays.polls, lastOutputAt: f.relays.lastAcceptedAt, leastCrashLoop: connectTime, longestOutage: f.health.longestOutage,
 	}
 }
@@ -55,7 +57,7 @@ func (f *Fold) consumerHop() hop {
 	l := &f.ledgers
 	isSettled := l.isBacklogEmpty()
 	h := hop{
-		LearnedHop: history.HopOf(f.head, faults.Consumer), owed: &l.effects, isSettled: isSettled, inputsChangedAt: l.consumersChangedAt,
+		Kind: history.HopOf(f.head, faults.Consumer).Kind, Role: faults.Consumer, owed: &l.effects, isSettled: isSettled, inputsChangedAt: l.consumersChangedAt,
 		isInputHeld: !isSettled, mustClaimInput: l.mustBeClaimed(), wasInputForced: f.consumers.shortenedAckTimeout > 0,
 		statements: &f.consumers.statements, leastBudget: max(applyTime, 2*f.consumers.applyDelay), leastCrashLoop: stuckConsumerTime,
 	}

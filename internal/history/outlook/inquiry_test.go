@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
@@ -357,6 +358,20 @@ func TestALateEventMayOnlyHaveAwaitedARarePoll(t *testing.T) {
 		}
 		if got := w.waitForVerdict().wantOutcome(t, history.Late, history.ProbeTime).Lateness.AwaitedPoll; got != c.want {
 			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}
+
+func TestTheOutboxHopWaitsForTheProcessThatRelays(t *testing.T) {
+	for _, relaying := range []faults.Role{faults.App, faults.Consumer} {
+		w := &world{t: t, now: tick, fold: New(nil)}
+		hops := []history.LearnedHop{{Kind: history.RelayHop, Role: relaying}, {Kind: history.ConsumerHop, Role: faults.Consumer}}
+		w.add(history.Event{Trial: &history.Trial{Roles: []string{"consumer"}, Waits: new(stated()), Baseline: &history.Baseline{Hops: hops}}})
+		w.start("app.0")
+		w.start("consumer.0")
+		w.silence("consumer.0/postgres", 1)
+		if got := w.fold.ProcessRoleOf(faults.App); got != relaying || w.fold.HasSilentConn(faults.App) != (relaying == faults.Consumer) {
+			t.Errorf("the %s relays: a probe would restart the %s, and the hop's silence is %t", relaying, got, w.fold.HasSilentConn(faults.App))
 		}
 	}
 }

@@ -78,7 +78,8 @@ func nearestDue(p history.Probe) time.Duration {
 // awaitRealTime puts off the first probe in a trial that has to show what happens without a move. A manifest that states
 // a drain is broken by the wait alone, and only a probe shows that.
 func (w hopRules) awaitRealTime() {
-	if wait := w.Limits.RealTime; wait.Role == w.Role && !w.Limits.Stated {
+	wait := w.Limits.RealTime
+	if isOwn := wait.Role == w.Role || wait.Role == w.ProcessRoleOf(w.Role); isOwn && !w.Limits.Stated {
 		w.add(DueTime, "the real time that confirms the last trial", w.progressAt()+wait.For)
 	}
 }

@@ -81,7 +81,7 @@ func Conclude(h []history.Event) (c Conclusion) {
 		if e.Drain != nil && e.Drain.Looping != "" { // the role has been restarted many times
 			role := history.RoleOf(e.Drain.Looping)
 			end.hasOutcome[f.health.guests.In(e.Drain.Looping).Program.Base()] = true
-			if end.hasOutcome[role] = true; role == faults.Consumer && f.receiver != nil {
+			if end.hasOutcome[role] = true; role == f.health.processRoleOf(f.publisher) || role == faults.Consumer && f.receiver != nil {
 				end.hasOutcome[f.publisher] = true
 			}
 		}
@@ -148,7 +148,7 @@ type inquiryReview struct {
 
 // delayOf returns what became of an item. The outcome is empty if the probes have not shown it.
 func (v inquiryReview) delayOf(item Item) Delay {
-	d := Delay{Item: item, Role: v.probed, Destination: v.destinationByItem[item], WasSilent: v.wasSilent, LastFault: v.lastFault}
+	d := Delay{Item: item, Role: v.fold.health.processRoleOf(v.probed), Destination: v.destinationByItem[item], WasSilent: v.wasSilent, LastFault: v.lastFault}
 	order, restart := v.find(history.ProbeOrder), v.find(history.ProbeRestart)
 	arrivedAt, hasArrived := v.fold.ledgers.debtsOf(v.probed).arrivedAt[item]
 	first := v.probes[0]

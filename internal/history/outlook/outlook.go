@@ -82,7 +82,8 @@ type Question struct {
 type Fold struct {
 	Limits Limits
 
-	head      *history.Trial
+	head *history.Trial
+	// publisher is [history.ProducerOf]. [health.processRoleOf] says whose process does its work.
 	publisher faults.Role
 	noun      brokers.Noun
 	database  databases.Kind
@@ -120,8 +121,9 @@ func (f *Fold) Observe(e *history.Event) {
 	f.idleness.observe(e, f)
 	switch {
 	case e.Trial != nil:
-		f.head, f.Limits, f.publisher, f.noun = e.Trial, LimitsOf(e.Trial), e.Trial.Publisher(), brokers.Of(e.Trial.Destination).Noun
+		f.head, f.Limits, f.publisher, f.noun = e.Trial, LimitsOf(e.Trial), history.ProducerOf(e.Trial), brokers.Of(e.Trial.Destination).Noun
 		f.database, f.health.guests, f.consumers.guests = e.Trial.Database, e.Trial.Guests, e.Trial.Guests
+		f.health.processRoleByRole[f.publisher] = e.Trial.Publisher()
 		f.schedule = newSchedule(e.Trial.Schedule)
 		f.ledgers.observeHeader(e.Trial)
 		f.relays.polls.outbox = e.Trial.KnownOutbox()
@@ -154,7 +156,7 @@ func (f *Fold) Observe(e *history.Event) {
 	f.ledgers.observe(e)
 	f.health.observeStartProgress(e, &f.ledgers)
 	f.backlog.observe(e, f)
-	f.relays.observe(e, f.publisher, &f.ledgers)
+	f.relays.observe(e, f.health.processRoleOf(f.publisher), &f.ledgers)
 	f.consumers.observe(e)
 	f.receiver.observe(e)
 	f.brokerKeys.Observe(e)
@@ -173,7 +175,7 @@ func (f *Fold) Ask(q Question) Outlook {
 	case q.Purpose == ForVerdict:
 		f.decideVerdictWait(&o, r, q)
 	case o.IsAnythingMissing:
-		r.addFor(Deadlines, f.publisher, Indefinitely) // the pace ends such a wait
+		w.addFor(Deadlines, f.publisher, Indefinitely) // the pace ends such a wait
 	default:
 		w.awaitRest(q)
 	}
@@ -222,6 +224,9 @@ func (f *Fold) endWaitIfOver(o *Outlook, r *reasons, q Question) {
 		o.Step, o.Why = GiveUp, f.describeTimeout("the trial's limit of "+f.realTimeLimit(q.Now).Round(time.Minute).String()+", which a longer drain.seconds raises", o.Reasons)
 	}
 }
+
+// ProcessRoleOf returns the role whose processes a probe restarts.
+func (f *Fold) ProcessRoleOf(probed faults.Role) faults.Role { return f.health.processRoleOf(probed) }
 
 // calmSince returns since when the target has been healthy and the workload has left it alone. Every deadline
 // starts there or later.

@@ -108,10 +108,6 @@ func (r *reasons) add(name ReasonName, subject string, end time.Duration) {
 	}
 }
 
-func (r *reasons) addFor(name ReasonName, role faults.Role, end time.Duration) {
-	r.add(name, string(role), end)
-}
-
 func (r *reasons) isEmpty() bool { return len(r.list) == 0 }
 
 // waitRules has the rules that say why a wait goes on. Each rule reads the fold and adds its reasons. The rules in
@@ -119,4 +115,8 @@ func (r *reasons) isEmpty() bool { return len(r.list) == 0 }
 type waitRules struct {
 	*Fold
 	*reasons
+}
+
+func (w waitRules) addFor(name ReasonName, role faults.Role, end time.Duration) {
+	w.add(name, string(w.ProcessRoleOf(role)), end)
 }

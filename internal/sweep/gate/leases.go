@@ -32,8 +32,11 @@ func (s state) repeatKeepingLeases() (trial.Options, bool) {
 // last fault. A dead process renews nothing.
 func survivorWithMovedTimes(h []history.Event) faults.Role {
 	var living, survivors []string
+	head := &history.Trial{}
 	for _, e := range h {
 		switch {
+		case e.Trial != nil:
+			head = e.Trial
 		case e.Fault != nil && e.Fault.What == history.FaultFired:
 			survivors = slices.Clone(living)
 		case e.Process != nil && e.Process.What == history.ProcessStarted:
@@ -42,7 +45,8 @@ func survivorWithMovedTimes(h []history.Event) faults.Role {
 			hasEnded := func(instance string) bool { return instance == e.Process.Instance }
 			living, survivors = slices.DeleteFunc(living, hasEnded), slices.DeleteFunc(survivors, hasEnded)
 		case e.Probe != nil && len(e.Probe.Columns) > 0:
-			if slices.ContainsFunc(survivors, func(instance string) bool { return history.RoleOf(instance) == e.Probe.Role.Base() }) {
+			probed := history.HopOf(head, e.Probe.Role.Base()).Role
+			if slices.ContainsFunc(survivors, func(instance string) bool { return history.RoleOf(instance) == probed }) {
 				return e.Probe.Role
 			}
 		}

@@ -52,7 +52,7 @@ func RealTimers(h []history.Event) []Timer {
 		timers = append(timers, Timer{Kind: CrashLoop, Role: history.RoleOf(instance)})
 	}
 	for i, t := range timers {
-		timers[i].DelaysEvents = t.Role == head.Publisher()
+		timers[i].DelaysEvents = t.Role == head.Publisher() && t.Kind != HeldMessage
 	}
 	slices.SortStableFunc(timers, func(a, b Timer) int { return cmp.Compare(b.wait().For, a.wait().For) })
 	return timers

@@ -49,8 +49,7 @@ func (f failure) handOver(path []eventpath.Step) []eventpath.Step {
 		return ofKind(path, eventpath.Effect, eventpath.Acknowledgement)
 	}
 	delivery := slices.IndexFunc(path, func(s eventpath.Step) bool { return s.Kind == eventpath.Delivery })
-	isRelayedByConsumer := delivery > 0 && path[delivery-1].Last().Role() == faults.Consumer
-	if isRelayedByConsumer {
+	if delivery > 0 && f.view.Publisher() == faults.Consumer {
 		return f.handOverOfProducer(path[:delivery])
 	}
 	if f.hit != nil && f.hit.Role() == faults.Consumer { // the event is one that a consumer makes

@@ -120,8 +120,9 @@ type stepSpan struct {
 
 func parseRecording(rec Recording) *parsedRun {
 	t := history.ReadTraffic(rec.History)
-	r := &parsedRun{Run: rec.Run, traffic: t, exchanges: t.Completed, steps: stepSpans(rec.Run.Scenario, t), publisherRole: publisherIn(t), hasReplicas: map[faults.Role]bool{}}
+	r := &parsedRun{Run: rec.Run, traffic: t, exchanges: t.Completed, steps: stepSpans(rec.Run.Scenario, t), hasReplicas: map[faults.Role]bool{}}
 	r.finder = sync.OnceValue(func() *eventpath.Finder { return eventpath.NewFinder(t.View) })
+	r.publisherRole = r.findPublisher()
 	for _, e := range r.exchanges {
 		r.hasReplicas[e.Process()] = r.hasReplicas[e.Process()] || e.Link.Index > 0
 		r.usesReplicationStream = r.usesReplicationStream || e.Kind == label.KindXLogData
@@ -129,13 +130,13 @@ func parseRecording(rec Recording) *parsedRun {
 	return r
 }
 
-// publisherIn returns the role that has published first. That is a consumer if its process also relays the outbox.
-func publisherIn(t *history.Traffic) faults.Role {
-	first := t.View.ExchangesAsSent().First(func(x *history.Exchange) bool { return len(x.CarriedEvents) > 0 })
-	if first != nil && first.SentKind() == label.KindPublish && first.Role() == faults.Consumer {
+// findPublisher follows an event only if a consumer has published one, because few runs need that work.
+func (r *parsedRun) findPublisher() faults.Role {
+	isOfConsumer := func(x *history.Exchange) bool { return x.IsPublish() && x.Role() == faults.Consumer }
+	if r.exchanges.Any(isOfConsumer) && history.IsRelayedByConsumer(r.finder().LearnedHops()) {
 		return faults.Consumer
 	}
-	return t.View.Publisher()
+	return r.traffic.View.Publisher()
 }
 
 // parseForOptions is [parseRecording] for the user's options. In a filter such as "commit" #2, the number counts all commits.

@@ -106,7 +106,7 @@ func (r Restarts) hasReachedConsumer(eventID, consumer string, restartSeq int) b
 func (r Restarts) resubscriptionSeq(restartSeq int, queue string) (seq int) {
 	probeSeq := math.MaxInt
 	for _, e := range slices.Backward(r.view.Probes) {
-		if e.Probe.Kind == history.ProbeRestart && e.Probe.Role == faults.Consumer {
+		if e.Probe.Kind == history.ProbeRestart && history.HopOf(r.view.Trial, e.Probe.Role).Role == faults.Consumer {
 			probeSeq = e.Seq
 		}
 	}
