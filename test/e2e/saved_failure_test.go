@@ -32,6 +32,9 @@ func checkSavedFailure(t *testing.T, s *harness.Session, mutant builtin.Builtin)
 	if len(mutant.Target.Operations) > 0 { // the quick plan comes to the operations sooner
 		o.Quick, o.Orders = true, 0
 	}
+	if mutant.Name == "effect-outside-dedupe-transaction" { // a kill at one consumer's point catches its sibling by chance
+		o.Faults = []faults.Kind{faults.Refuse}
+	}
 	result, err := s.Run(t.Context(), mutant.Target, o)
 	failed := slices.IndexFunc(result.Properties, func(p report.Property) bool { return p.Claimed && len(p.Violations) > 0 })
 	if err != nil || failed < 0 {
