@@ -128,6 +128,20 @@ func TestAnEventThatWaitsForTheTimeInItsRowIsLate(t *testing.T) {
 	}
 }
 
+func TestALateEffectIsNotBlamedOnATimeInTheOutbox(t *testing.T) {
+	for column, isNamed := range map[string]bool{"inbox.due_at": true, "outbox.due_at": false} {
+		w := owingAnEvent(t, unstated(), -1)
+		w.events[0].Trial.Outbox = []string{"outbox"}
+		w.publish("o1")
+		w.timeProbe.Due, w.timeProbe.Future = 10*second, []string{column}
+		w.backlog(history.Backlog{Consumer: "billing", Pending: 1})
+		w.react[history.ProbeTime] = func() { w.apply("o1"); w.backlog(history.Backlog{Consumer: "billing"}) }
+		if late := w.waitForVerdict().wantOutcome(t, history.Late, history.ProbeTime).Lateness; slices.Contains(late.DueColumns, column) != isNamed {
+			t.Errorf("%s: the lateness is %+v", column, late)
+		}
+	}
+}
+
 // A cleanup that runs once a minute gets its turn before a lease of hours ends.
 func TestACleanupRunsBeforeALongLeaseEnds(t *testing.T) {
 	for retention, want := range map[time.Duration]history.Delivery{time.Hour: history.Lost, 7 * 24 * time.Hour: history.Late} {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -199,6 +200,19 @@ func (v inquiryReview) isBehindSlotPosition(item Item) bool {
 	return readsSlot && restart != nil && v.fold.relays.streamedAtByOrder[item.Order] < restart.at
 }
 
+// mayWaitForRows is false for a consumer if only the outbox had a time in the future. The probe moves that too if one process does both hops.
+func (v inquiryReview) mayWaitForRows(p probe) bool {
+	isElsewhere := func(column string) bool {
+		return !slices.ContainsFunc(v.fold.head.KnownOutbox(), func(table string) bool { return strings.HasPrefix(column, table+".") })
+	}
+	isOnlyInOutbox := len(p.Future) > 0 && !slices.ContainsFunc(p.Future, isElsewhere)
+	return p.Due > 0 && (v.probed != faults.Consumer || !isOnlyInOutbox)
+}
+
+func (v inquiryReview) isPromptReaction(delay time.Duration) bool {
+	return delay >= 0 && delay <= max(quietTime, deadlinesAfterProbe*v.fold.Limits.Deadline.Time)
+}
+
 func (v inquiryReview) latenessOf(arrivedAt time.Duration) Lateness {
 	isRarePollUsual := v.lastFault == "" || v.fold.baseline != nil && v.fold.baseline.PollsRarely
 	l := Lateness{Waited: arrivedAt - v.beganAt, AwaitedPoll: v.lackedPolls && isRarePollUsual}
@@ -211,14 +225,14 @@ func (v inquiryReview) latenessOf(arrivedAt time.Duration) Lateness {
 		if len(p.Columns) > 0 && p.Due <= p.Moved && arrivedAt < passedAt {
 			passedAt = p.at
 		}
-		if delay := arrivedAt - passedAt; p.Due > 0 && delay >= 0 && delay <= max(quietTime, deadlinesAfterProbe*v.fold.Limits.Deadline.Time) {
+		if delay := arrivedAt - passedAt; v.mayWaitForRows(p) && v.isPromptReaction(delay) {
 			l.Due, l.DueColumns = p.at+p.Due-v.beganAt, p.Future
 			if passedAt == p.at {
 				l.Due += l.Moved
 			}
 		}
 		for _, u := range p.Unmoved {
-			if delay := arrivedAt - p.at - u.Due; u.Due > 0 && delay >= 0 && delay <= max(quietTime, deadlinesAfterProbe*v.fold.Limits.Deadline.Time) {
+			if delay := arrivedAt - p.at - u.Due; u.Due > 0 && v.isPromptReaction(delay) {
 				l.Due, l.DueColumns = p.at+u.Due-v.beganAt, []string{u.Column}
 			}
 		}
