@@ -111,6 +111,8 @@ func (d diagram) describeServerChange(x *history.Exchange) string {
 		return "rolled back a prepared transaction"
 	case orders != "" && x.Kind == label.KindPublish:
 		return "published " + orders
+	case x.IsCall() && x.Answer != nil && !x.ReplyDelivered():
+		return "made a call to " + x.Link.Server.DestinationName()
 	case x.Kind == label.KindPublish && x.Answer != nil && !x.ReplyDelivered():
 		return "published a message that names no order"
 	case orders != "" && x.Kind == label.KindXLogData:

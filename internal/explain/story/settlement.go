@@ -41,7 +41,7 @@ func (c settlementChecks) causeRules() []causeRule {
 		{once, when(c.ackedAfterFailure), Cause{ackAfterError, "The consumer acknowledges the message after its work on it has failed.",
 			"Acknowledge only after the commit. After an error that can pass, retry with a pause for as long as an outage can last."}},
 		{once, when(c.skippedRedelivery), Cause{"redelivery-skipped", "An attempt is interrupted. When the message comes again, the consumer acknowledges it without applying it.",
-			"Skip an event only if its own id was stored in the transaction of its effect. A cache, an earlier commit or the highest id so far does not prove the effect."}},
+			"Skip an event only if its own id was stored in the transaction of its effect. A cache, an earlier commit or the highest id so far does not prove the effect. Let a claim expire."}},
 		{once, when(c.committedLaterOffset), Cause{"offset-skipped", "The consumer goes on without the effect, and commits a later offset, which covers this message too.",
 			"After an error, retry the record or seek back to it. Turn automatic commits off, and commit an offset only when all records before it are applied."}},
 		{once, c.neverAcknowledges, Cause{"auto-ack", "The consumer never acknowledges, so each message leaves its queue as soon as it is sent.",

@@ -172,5 +172,8 @@ func statementOf(step eventpath.Step, x *history.Exchange) string {
 	if x.Kind == label.KindCommit && step.Changes != "" {
 		return "commit of " + step.Changes
 	}
+	if x.IsCall() {
+		return "a call to " + x.Link.Server.DestinationName()
+	}
 	return string(x.SentLabel())
 }
