@@ -34,9 +34,9 @@ type orderTrace struct {
 	owingRole faults.Role
 	// probedRole is the name of its hop in the probes.
 	probedRole faults.Role
-	ledgers   ledgers
-	exchanges history.Exchanges
-	commits   []history.Transaction
+	ledgers    ledgers
+	exchanges  history.Exchanges
+	commits    []history.Transaction
 	// faults lists the faults that may have harmed the order. They fired in the order's segment or in a later
 	// segment.
 	faults []*history.Event
