@@ -68,6 +68,7 @@ var rows = map[string]struct {
 	"a loss after a step over a lease": {cell, []traits{{stepsOverLease, loses}}, "fail 0"},
 	"a living holder's moved lease":    {cell, []traits{movesTimeAfterKillOf("app.0"), {loses}}, "ended-lease fail 1"},
 	"a living replica's moved lease":   {cell, []traits{movesTimeAfterKillOf("relay.0"), {loses}}, "ended-lease fail 1"},
+	"a stall in spite of that move":    {cell, []traits{append(movesTimeAfterKillOf("app.0"), stallsOnSilence), {loses}}, "pass 0"},
 	"a dead holder's moved lease":      {cell, []traits{movesTimeAfterKillOf("relay.0", "relay.1"), {loses}}, "pass 0"},
 
 	"a known loss":            {short, []traits{{loses, wellKnown}}, "fail 0"},

@@ -7,13 +7,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // This file doubts a pass for which the harness may have ended a lease that its holder was going to renew.
 
 func (s state) repeatKeepingLeases() (trial.Options, bool) {
 	mayEndLease := func(e history.Event) bool { return e.Clock != nil && e.Clock.MayEndLease }
-	if !s.last.hasPassed() {
+	if !s.last.hasPassed() || s.last.warnsOfStall() {
 		return trial.Options{}, false
 	}
 	holder := survivorWithMovedTimes(s.last.History)
@@ -26,6 +27,12 @@ func (s state) repeatKeepingLeases() (trial.Options, bool) {
 		o.RealTime = longerWait(o.RealTime, history.RealWait{Role: holder, For: outlook.TimeToSeeRenewals})
 	}
 	return o, true
+}
+
+// warnsOfStall is true if the moved time has not freed the role, so that the trial owes its outcome to no ended lease.
+func (t Trial) warnsOfStall() bool {
+	isStall := func(v properties.Violation) bool { return v.Outcome == history.Stalled }
+	return slices.ContainsFunc(t.Judgement.Results, func(p properties.Result) bool { return p.Warning && slices.ContainsFunc(p.Violations, isStall) })
 }
 
 // survivorWithMovedTimes returns a role whose stored times a probe has made older, although one of its processes had outlived the

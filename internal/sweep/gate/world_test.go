@@ -70,6 +70,12 @@ func spoiled(t *Trial)   { t.NeedsRealClock = !t.Options.RealClock }
 func noOverlap(t *Trial) { t.OrdersFailedToOverlap = true }
 func wellKnown(t *Trial) { t.IsWellKnown = true }
 
+func stallsOnSilence(t *Trial) {
+	t.Judgement.Results = append(t.Judgement.Results, properties.Result{
+		Property: properties.SurvivesSilentConnections, Warning: true, Verdict: properties.Fail, Violations: []properties.Violation{{Outcome: history.Stalled}},
+	})
+}
+
 func broken(t *Trial) {
 	t.InfraErr, t.Judgement = errors.New("no broker"), properties.Judgement{Verdict: properties.UnknownResult}
 }
