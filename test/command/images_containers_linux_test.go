@@ -200,14 +200,18 @@ func TestContainerADumpLoadsOnTheImageOfTheDatabase(t *testing.T) {
 	for _, format := range []string{"custom", "directory"} {
 		withSchema("files: [schema.sql]\n  run: [pg_dump, --format=" + format + ", --file=" + format + ", '{{.Database.URL}}']")
 		p.expect(statusPass, []string{"doctor", "outbox.yaml", "--database", "local"})
-		withSchema("files: [" + format + "]\n  run: [sh, -c, 'sleep 3; echo >>migrations']")
+	}
+	// Each job loads an archive by itself, and so migrates it too.
+	for file, want := range map[string]int{"custom": 2, "directory": 2, "schema.sql": 1} {
+		p.write("migrations", "")
+		withSchema("files: [" + file + "]\n  run: [sh, -c, 'sleep 3; echo >>migrations']")
 		p.expect(statusViolated, []string{"run", "outbox.yaml", "--quick", "--faults", "kill", "--jobs", "2", "--json", "result.json"}, "marked-before-publish")
 		if result := textOf(t, filepath.Join(p.dir, "result.json")); strings.Contains(result, "not_reproduced") {
 			t.Errorf("the database has not come from its image: %s", result)
 		}
-	}
-	if runs := len(textOf(t, filepath.Join(p.dir, "migrations"))); runs != 2 {
-		t.Errorf("the migration has run %d times in two runs", runs)
+		if runs := len(textOf(t, filepath.Join(p.dir, "migrations"))); runs != want {
+			t.Errorf("%s: the migration has run %d times, want %d", file, runs, want)
+		}
 	}
 }
 
