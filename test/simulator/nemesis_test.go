@@ -98,9 +98,10 @@ func (c *conn) cut(f faults.Fault, heal func()) {
 
 // process is one life of a role's only instance.
 type process struct {
-	instance faults.Instance
-	conns    []*conn
-	isReady  bool
+	instance  faults.Instance
+	conns     []*conn
+	isReady   bool
+	publishes int
 }
 
 func (w *world) recordProcess(p *process, change history.Process) {

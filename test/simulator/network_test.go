@@ -18,6 +18,13 @@ type conn struct {
 	exchanges uint64
 	// hasUnseenBreak makes the next request fail, as the first write to a broken socket does.
 	hasUnseenBreak bool
+	lastRead       read
+}
+
+// read is what a select has returned, and how often its process had published by then.
+type read struct {
+	connID, publishes int
+	result            string
 }
 
 // exchangeName is what the proxies number the exchanges by.
@@ -59,7 +66,9 @@ func (c *conn) connect() bool {
 
 // begin numbers a message, and reports whether it gets past the moment before.
 func (c *conn) begin(x *history.Wire) bool {
-	c.exchanges++
+	if c.exchanges++; label.KindOf(x.Label).IsPublish() {
+		c.owner.publishes++
+	}
 	x.Exchange, x.N = c.exchanges, c.countByName[exchangeName{c.linkName, x.Label}]+1
 	f := c.takeFault(c.link, x, faults.Before)
 	if f == nil {
@@ -121,6 +130,8 @@ func (c *conn) send(what string, x history.Wire, arrive func()) bool {
 type statement struct {
 	label, purpose  string
 	isInTransaction bool
+	// result names the rows that a poll selects.
+	result string
 }
 
 // query runs a statement. The function execute returns the number of rows that it has found or changed.
@@ -129,9 +140,14 @@ func (c *conn) query(s statement, execute func() int) bool {
 		name := label.Of(s.label)
 		reply.Rows, reply.SQL = int64(execute()), crc32.ChecksumIEEE([]byte(s.label+s.purpose))
 		reply.Write = reply.Rows > 0 && name.Kind() != label.KindSelect
-		if reply.Rows == 0 && name.HasObject() {
+		last := c.lastRead
+		c.lastRead = read{connID: c.id, publishes: c.owner.publishes, result: s.result}
+		// The decoders also call a poll idle if it returns the same rows again, and the waits measure the poll interval by idle polls.
+		isSameResult := s.result != "" && s.result == last.result && c.id == last.connID
+		if reply.Rows == 0 && name.HasObject() || isSameResult {
 			reply.Label += " idle"
 		}
+		reply.Again = isSameResult && c.owner.publishes > last.publishes
 		if name.Kind() == label.KindCommit || reply.Write && !s.isInTransaction {
 			reply.Ended = history.EndedCommit
 		}

@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -126,7 +127,11 @@ func (r *relay) takeBatch() (batch []*outboxRow, ok bool) {
 	if r.Lease.isTimeInRow() || r.Lease == LeaseInMemory {
 		return batch, r.update("claim", batch, func(row *outboxRow) { row.claimedUntil = r.leaseEnd() })
 	}
-	return batch, r.db.query(statement{label: "select " + r.outboxTable()}, func() int { return len(batch) })
+	poll := statement{label: "select " + r.outboxTable()}
+	for _, row := range batch {
+		poll.result += fmt.Sprint(slices.Index(r.rows, row), ",")
+	}
+	return batch, r.db.query(poll, func() int { return len(batch) })
 }
 
 func (r *relay) leaseEnd() time.Duration {
