@@ -39,6 +39,8 @@ func movesTimeAfterKillOf(instances ...string) (list traits) {
 	return list
 }
 
+var restartsConsumer = has(history.Event{Probe: &history.Probe{Kind: history.ProbeRestart, Role: faults.Consumer}})
+
 func startOf(instance string) history.Event {
 	return history.Event{Process: &history.Process{Instance: instance, What: history.ProcessStarted}}
 }
@@ -63,13 +65,14 @@ var rows = map[string]struct {
 	"moved timestamps":          {Question{}, []traits{{moved}, {loses}}, "moved-timestamps fail 1"},
 	"a race beside a doubt":     {cell, []traits{{ghost, locks, loses}, {}}, "real-timer fail 0"},
 
-	"a pass after a step over a lease": {cell, []traits{{stepsOverLease}, {loses}}, "ended-lease fail 1"},
-	"a pass that keeps its leases too": {cell, []traits{{stepsOverLease}, {}}, "ended-lease pass 1"},
-	"a loss after a step over a lease": {cell, []traits{{stepsOverLease, loses}}, "fail 0"},
-	"a living holder's moved lease":    {cell, []traits{movesTimeAfterKillOf("app.0"), {loses}}, "ended-lease fail 1"},
-	"a living replica's moved lease":   {cell, []traits{movesTimeAfterKillOf("relay.0"), {loses}}, "ended-lease fail 1"},
-	"a stall in spite of that move":    {cell, []traits{append(movesTimeAfterKillOf("app.0"), stallsOnSilence), {loses}}, "pass 0"},
-	"a dead holder's moved lease":      {cell, []traits{movesTimeAfterKillOf("relay.0", "relay.1"), {loses}}, "pass 0"},
+	"a pass after a step over a lease":   {cell, []traits{{stepsOverLease}, {loses}}, "ended-lease fail 1"},
+	"a pass that keeps its leases too":   {cell, []traits{{stepsOverLease}, {}}, "ended-lease pass 1"},
+	"a loss after a step over a lease":   {cell, []traits{{stepsOverLease, loses}}, "fail 0"},
+	"a living holder's moved lease":      {cell, []traits{movesTimeAfterKillOf("app.0"), {loses}}, "ended-lease fail 1"},
+	"a living replica's moved lease":     {cell, []traits{movesTimeAfterKillOf("relay.0"), {loses}}, "ended-lease fail 1"},
+	"a stall in spite of that move":      {cell, []traits{append(movesTimeAfterKillOf("app.0"), stallsOnSilence), {loses}}, "pass 0"},
+	"that move, and another hop's stall": {cell, []traits{append(movesTimeAfterKillOf("app.0"), restartsConsumer, stallsOnSilence), {loses}}, "ended-lease fail 1"},
+	"a dead holder's moved lease":        {cell, []traits{movesTimeAfterKillOf("relay.0", "relay.1"), {loses}}, "pass 0"},
 
 	"a known loss":            {short, []traits{{loses, wellKnown}}, "fail 0"},
 	"a new loss":              {short, []traits{{loses}}, "short-wait fail 1"},

@@ -14,7 +14,7 @@ import (
 
 func (s state) repeatKeepingLeases() (trial.Options, bool) {
 	mayEndLease := func(e history.Event) bool { return e.Clock != nil && e.Clock.MayEndLease }
-	if !s.last.hasPassed() || s.last.warnsOfStall() {
+	if !s.last.hasPassed() || s.last.warnsOfStall() && !hasProbedSeveralHops(s.last.History) {
 		return trial.Options{}, false
 	}
 	holder := survivorWithMovedTimes(s.last.History)
@@ -33,6 +33,17 @@ func (s state) repeatKeepingLeases() (trial.Options, bool) {
 func (t Trial) warnsOfStall() bool {
 	isStall := func(v properties.Violation) bool { return v.Outcome == history.Stalled }
 	return slices.ContainsFunc(t.Judgement.Results, func(p properties.Result) bool { return p.Warning && slices.ContainsFunc(p.Violations, isStall) })
+}
+
+// hasProbedSeveralHops is true if a stall may concern another hop than the one that the moved time has freed.
+func hasProbedSeveralHops(h []history.Event) bool {
+	probed := map[faults.Role]bool{}
+	for _, e := range h {
+		if e.Probe != nil {
+			probed[e.Probe.Role] = true
+		}
+	}
+	return len(probed) > 1
 }
 
 // survivorWithMovedTimes returns a role whose stored times a probe has made older, although one of its processes had outlived the
