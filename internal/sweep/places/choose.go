@@ -49,7 +49,7 @@ func (f failure) handOver(path []eventpath.Step) []eventpath.Step {
 		return ofKind(path, eventpath.Effect, eventpath.Acknowledgement)
 	}
 	delivery := slices.IndexFunc(path, func(s eventpath.Step) bool { return s.Kind == eventpath.Delivery })
-	if delivery > 0 && f.view.Publisher() == faults.Consumer {
+	if delivery > 0 && path[delivery-1].Last().Role() == faults.Consumer { // it also relays; a trial without a baseline has no learned hops
 		return f.handOverOfProducer(path[:delivery])
 	}
 	if f.hit != nil && f.hit.Role() == faults.Consumer { // the event is one that a consumer makes

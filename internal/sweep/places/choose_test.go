@@ -14,6 +14,7 @@ import (
 )
 
 // play returns the history of an app's steps. Each statement commits by itself, and its third word is the order that its row names.
+// The steps after "worker" are those of a consumer's process.
 func play(steps string) *history.View {
 	events := []history.Event{{Seq: 1, Trial: &history.Trial{OrderTable: "orders"}}}
 	add := func(e history.Event) time.Duration {
@@ -29,16 +30,21 @@ func play(steps string) *history.View {
 		return at + time.Millisecond
 	}
 	var commits []history.Commit
+	process := "app.0"
 	for step := range strings.SplitSeq(steps, "; ") {
 		switch words := strings.Fields(step); words[0] {
 		case "place":
 			add(history.Event{Call: &history.Call{Op: history.OpPlace, Order: words[1], Instance: "app.0"}})
 		case "kill":
 			add(history.Event{Fault: &history.Fault{What: history.FaultFired}})
+		case "worker":
+			process = "consumer.0"
+		case "deliver":
+			add(history.Event{Wire: &history.Wire{Link: process + "/broker", Conn: 3, What: history.WirePush, Exchange: 1, Label: "deliver", Order: words[1], EventID: words[1]}})
 		case "publish":
-			exchange(history.Wire{Link: "app.0/broker", Conn: 1, Label: "publish", Order: words[1], EventID: words[1]})
+			exchange(history.Wire{Link: process + "/broker", Conn: 1, Label: "publish", Order: words[1], EventID: words[1]})
 		default:
-			c := history.Commit{At: exchange(history.Wire{Link: "app.0/postgres", Conn: 2, Label: words[0] + " " + words[1]})}
+			c := history.Commit{At: exchange(history.Wire{Link: process + "/postgres", Conn: 2, Label: words[0] + " " + words[1]})}
 			if c.Rows = []history.Changed{{Kind: words[0], Table: words[1], Orders: words[2:]}}; len(words) == 2 {
 				c.Rows, c.Others = nil, c.Rows
 			}
@@ -69,6 +75,19 @@ func TestThePlacesLieAroundTheRowThatIsMissing(t *testing.T) {
 		if got := strings.Join(statements, ", "); got != c.want {
 			t.Errorf("after %q: the places are %q, want %q", c.failing, got, c.want)
 		}
+	}
+}
+
+// The trial that shows such a bug has no baseline, and so no learned hops.
+func TestAWorkerThatAlsoRelaysHasItsPlacesWithoutAFault(t *testing.T) {
+	v := play("place o1; insert orders o1; insert jobs o1; worker; publish o1; update jobs o1; deliver o1; insert effects o1")
+	f := failure{Bug: Bug{Property: properties.NoLostEvent, Violation: properties.Violation{Order: "o1"}}, view: v}
+	var statements []string
+	for _, step := range f.chooseSteps(eventpath.NewFinder(v).Of("o1")) {
+		statements = append(statements, statementOf(step, step.Last()))
+	}
+	if got, want := strings.Join(statements, ", "), "publish, update jobs"; got != want {
+		t.Errorf("the places are %q, want %q", got, want)
 	}
 }
 
