@@ -176,10 +176,12 @@ func (c *conn) quietTimeLeft(pace frame.Pace) time.Duration {
 	return max(0, limit-c.skippedWhileQuiet)
 }
 
-// NoteSkip tells the proxies that the clock has skipped. They send the heartbeats that the servers owe for that time.
-func (b *Board) NoteSkip(d time.Duration, isOnClock func(faults.Instance) bool) {
+// Skip calls advance, which moves the clock by d, and sends the heartbeats that the servers owe for that time. No traffic passes
+// in between. Otherwise the step would also count against the poll that follows it, which could then end only in real time.
+func (b *Board) Skip(d time.Duration, isOnClock func(faults.Instance) bool, advance func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	advance()
 	for _, l := range b.network.linksByName {
 		for _, c := range l.liveConns() {
 			pace := c.pace()

@@ -69,7 +69,7 @@ func TestALongPollBearsOnlySoMuchSkippedTime(t *testing.T) {
 	tr, s, c := dialPaced(t, frame.LongPollPace())
 	c.send("!pull")
 	s.until("the pull has arrived", func() bool { return len(s.got) == 2 })
-	tr.NoteSkip(7*time.Second, everyInstance)
+	tr.Skip(7*time.Second, everyInstance, func() {})
 	if room := tr.SkipRoom(everyInstance); room.Now != 3*time.Second {
 		t.Errorf("the clock may skip %v more, want 3s", room.Now)
 	}
@@ -81,11 +81,25 @@ func TestALongPollBearsOnlySoMuchSkippedTime(t *testing.T) {
 	}
 }
 
+func TestAStepDoesNotCountAgainstThePollThatItHasCaused(t *testing.T) {
+	pace := frame.LongPollPace()
+	tr, s, c := dialPaced(t, pace)
+	tr.Skip(pace.MaxQuiet, everyInstance, func() {
+		c.send("!pull")
+		time.Sleep(50 * time.Millisecond) // a busy machine lets the client run first
+	})
+	s.until("the pull has arrived", func() bool { return len(s.got) == 2 })
+	awaitRoom(t, tr.Board)
+	if room := tr.SkipRoom(everyInstance); room.Now != pace.MaxQuiet {
+		t.Errorf("the clock may skip %v, want %v", room.Now, pace.MaxQuiet)
+	}
+}
+
 func TestTheProxySendsTheHeartbeatsOfSkippedTime(t *testing.T) {
 	tr, _, c := dialPaced(t, frame.Pace{MaxQuiet: 30 * time.Second, Heartbeat: pack("?beat")})
-	tr.NoteSkip(2*time.Second, everyInstance)
+	tr.Skip(2*time.Second, everyInstance, func() {})
 	c.ask("no heartbeat is due")
-	tr.NoteSkip(20*time.Second, everyInstance)
+	tr.Skip(20*time.Second, everyInstance, func() {})
 	c.want("?beat")
 }
 

@@ -250,8 +250,7 @@ func (s *Skipper) step(ctx context.Context, step history.ClockSkip) error {
 		return err
 	}
 	s.hasSkipped, s.lastIdleAt = true, time.Time{}
-	s.Recorder.Skip(step, s.Stack.Clock.Advance)
-	s.Board.NoteSkip(step.By, s.isOnClock)
+	s.Board.Skip(step.By, s.isOnClock, func() { s.Recorder.Skip(step, s.Stack.Clock.Advance) })
 	return wait.Sleep(ctx, clock.SettleTime(step.By))
 }
 
