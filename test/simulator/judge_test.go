@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -37,6 +38,8 @@ type draw struct {
 	UsesScheduler bool
 	// CellSeed chooses the cells of a correct outbox. With 0, it gets all.
 	CellSeed uint64
+	// OnlyCell is a text that each cell's name must contain.
+	OnlyCell string
 }
 
 func drawRun(t *rapid.T) draw {
@@ -156,6 +159,7 @@ func (d draw) chooseCells(ctx context.Context, run *sweep.Run) ([]plan.Cell, err
 	cells = slices.DeleteFunc(cells, func(c plan.Cell) bool {
 		return new(Job).WhyNotApplicable(c.Scenario) != "" || d.Bug != NoBug && !c.Fault.At.Link.Is(d.Bug.symptom().role)
 	})
+	cells = slices.DeleteFunc(cells, func(c plan.Cell) bool { return !strings.Contains(c.String(), d.OnlyCell) })
 	if d.Bug == NoBug && d.CellSeed != 0 {
 		rand.New(rand.NewPCG(d.CellSeed, 0)).Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
 		cells = cells[:min(len(cells), cellsOfCorrectOutbox)]

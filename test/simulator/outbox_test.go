@@ -51,6 +51,8 @@ type Background struct {
 
 // Machine says how time passes in a trial.
 type Machine struct {
+	// BusyTime is how long the real program's consumer uses the processor once, some minutes after its start.
+	BusyTime     time.Duration
 	HasRealClock bool
 	// Latency is the time of one exchange, and StartTime that of a process's start.
 	Latency, StartTime time.Duration

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
 func init() { *outboxCount = 2000 }
@@ -52,6 +54,19 @@ func TestARealProgramIsNotFreedFromALeaseThatItRenews(t *testing.T) {
 				compareWithRealProgram(t, d)
 			})
 		}
+	}
+}
+
+// Only the clock ends a timer in memory. A job that takes longer on a slow machine must not take the clock from the later probes.
+func TestAConsumerThatWasBusyOnceStillGetsItsHourlyTimer(t *testing.T) {
+	for _, bug := range []Bug{NeverReclaims, NoBug} {
+		t.Run(string(bug), func(t *testing.T) {
+			t.Parallel()
+			d := ordinaryDraw()
+			d.Bug, d.Broker, d.Redelivery, d.Machine.BusyTime = bug, brokers.Redis, time.Hour, 6*time.Second
+			d.HasOneOrder, d.OnlyCell = true, `kill at consumer.0/broker "deliver" #1 before`
+			compareWithRealProgram(t, d)
+		})
 	}
 }
 

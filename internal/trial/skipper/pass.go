@@ -15,8 +15,13 @@ import (
 
 // This file lets minutes or days pass, for a time probe or an elapse.
 
-// patience is how much real time the target gets to become idle.
-const patience = 5 * time.Second
+const (
+	// patience is how much real time the target gets to become idle.
+	patience = 5 * time.Second
+	// patienceForJob is for a target that was idle at a probe, so that a step has only made some job due. Without the clock, no
+	// later probe could end a timer in memory. A target with maxArrivalsInJob reads in that time is in a loop instead.
+	patienceForJob, maxArrivalsInJob = time.Minute, 1000
+)
 
 // CanElapse waits until the target is idle, and reports whether the clock can then let so much time pass. If it cannot, the
 // caller has to move the times in the rows.
@@ -26,10 +31,14 @@ func (s *Skipper) CanElapse(ctx context.Context, d time.Duration) bool {
 
 // CanProbe is [Skipper.CanElapse] for a time probe.
 func (s *Skipper) CanProbe(ctx context.Context, d time.Duration) bool {
-	return s.canPass(ctx, d, func(room outlook.ClockRoom) bool {
+	canProbe := s.canPass(ctx, d, func(room outlook.ClockRoom) bool {
 		step := recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().ShortestUsualStep(d) })
 		return s.Leases.BearsSteps(step) && recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.Pace().CanProbeOnClock(d, room) })
 	})
+	if canProbe {
+		s.wasIdleAtProbe.Store(true)
+	}
+	return canProbe
 }
 
 func (s *Skipper) canPass(ctx context.Context, d time.Duration, fits func(outlook.ClockRoom) bool) bool {
@@ -49,7 +58,11 @@ func (s *Skipper) canPass(ctx context.Context, d time.Duration, fits func(outloo
 // awaitRoom returns the longest step that is possible, or 0 if the target did not become idle in time.
 func (s *Skipper) awaitRoom(ctx context.Context) time.Duration {
 	const interval = 3 * time.Millisecond
-	for begin := time.Now(); s.Choice.WhyReal() == "" && time.Since(begin) < patience; {
+	begin, arrivals := time.Now(), s.Board.SkipRoom(s.isOnClock).Arrivals
+	mayBeInJob := func() bool {
+		return s.wasIdleAtProbe.Load() && time.Since(begin) < patienceForJob && s.Board.SkipRoom(s.isOnClock).Arrivals-arrivals < maxArrivalsInJob
+	}
+	for s.Choice.WhyReal() == "" && (time.Since(begin) < patience || mayBeInJob()) {
 		if room := s.room(); room.Now > 0 {
 			return room.Now
 		}

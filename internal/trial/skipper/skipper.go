@@ -7,6 +7,7 @@ import (
 	"context"
 	"regexp"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -56,6 +57,8 @@ type Skipper struct {
 	hasSkipped bool
 	// isNeverIdle is true once a wait for an idle moment has failed.
 	isNeverIdle bool
+	// wasIdleAtProbe is true once a time probe has used the clock.
+	wasIdleAtProbe atomic.Bool
 	// hasForkedWorker is true if the target had such a process when it was last seen asleep.
 	hasForkedWorker bool
 	// idleTimeout is how long the database keeps an idle session. It is 0 while no such timeout is known.

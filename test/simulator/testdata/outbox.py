@@ -228,8 +228,16 @@ def call_hook(event: dict[str, str]) -> None:
     request.build_opener(request.ProxyHandler({})).open(os.environ["HOOK_URL"], json.dumps(event).encode(), timeout=10).close()
 
 
+def work_once(seconds: float) -> None:
+    time.sleep(200)
+    while time.thread_time() < seconds:
+        pass
+
+
 def run_consumer() -> None:
     consumer = Consumer()
+    if busy_time := OUTBOX["Machine"]["BusyTime"] / 1e9:
+        threading.Thread(target=work_once, args=[busy_time], daemon=True).start()
     while True:
         try:
             consumer.round()
