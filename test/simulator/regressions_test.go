@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -103,5 +104,20 @@ func TestASimulatedPassBesideAHeartbeatIsConfirmed(t *testing.T) {
 	d.Background.Heartbeat, d.Machine = 1500*time.Millisecond, Machine{Latency: 5 * time.Millisecond, StartTime: 20 * time.Second}
 	if v, err := d.simulate(t.Context(), t.TempDir(), nil); err != nil || v.Verdict != properties.Pass {
 		t.Errorf("the verdict is %+v (%v), want a pass", v, err)
+	}
+}
+
+// The extra order's event overtakes the locked row at the next poll. A restart before that poll would free both.
+func TestTheOutcomeDoesNotDependOnWhenASlowRelayPolls(t *testing.T) {
+	const s = time.Second
+	for _, poll := range []time.Duration{20 * s, 45 * s, 60 * s, 70 * s, 200 * s, 600 * s} {
+		for batch, want := range map[int]string{100: properties.NoLostEvent, 1: properties.NoStall} {
+			d := ordinaryDraw()
+			d.pollEvery(poll)
+			d.Bug, d.Batch, d.Lease, d.LeaseTime, d.Renewal = RenewsForEver, batch, LeaseInRedis, time.Minute, 10*s
+			if v, err := d.simulate(t.Context(), t.TempDir(), nil); err != nil || !slices.Equal(v.Violated, []string{want}) {
+				t.Errorf("%d rows every %v: got %+v (%v), want %s", batch, poll, v, err, want)
+			}
+		}
 	}
 }

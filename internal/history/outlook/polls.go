@@ -17,12 +17,20 @@ type polls struct {
 	// lastLookAt is when a statement that names a table or a function last ended. A pool's ping names neither.
 	lastLookAt time.Duration
 	// interval is the longest pause between two idle polls of one relay that no fault or restart explains.
-	interval             time.Duration
-	lastIdleAtByInstance map[string]time.Duration
+	interval        time.Duration
+	pauseByInstance map[string]*pollPause
 	// outbox holds the tables on the path of an event. Once the role is seen to poll one of them, its other statements are
 	// background, such as a heartbeat, and no longer count as polls.
 	outbox      []string
 	pollsOutbox bool
+}
+
+// pollPause is the time since one relay's last idle poll.
+type pollPause struct {
+	since time.Duration
+	// slept is the uncounted time of the clock in which the relay has not polled. It leaves out lastStep, because the next poll
+	// may have been due at any moment of that step.
+	slept, lastStep time.Duration
 }
 
 // runs are the times at which one statement ended.
@@ -35,7 +43,7 @@ type runs struct {
 }
 
 func newPolls() polls {
-	return polls{byStatement: map[history.PollStatement]*runs{}, lastIdleAtByInstance: map[string]time.Duration{}}
+	return polls{byStatement: map[history.PollStatement]*runs{}, pauseByInstance: map[string]*pollPause{}}
 }
 
 func (p *polls) add(at time.Duration, w *history.Wire) {
@@ -57,10 +65,17 @@ func (p *polls) add(at time.Duration, w *history.Wire) {
 	}
 	p.lastAt = at
 	if instance := history.InstanceOf(w.Link); poll.FoundNothing && w.What == history.WireReply {
-		if last, known := p.lastIdleAtByInstance[instance]; known {
-			p.interval = max(p.interval, at-last)
+		if pause := p.pauseByInstance[instance]; pause != nil {
+			p.interval = max(p.interval, at-pause.since+min(pause.slept, longestPoll))
 		}
-		p.lastIdleAtByInstance[instance], p.lastIdleAt = at, at
+		p.pauseByInstance[instance], p.lastIdleAt = &pollPause{since: at}, at
+	}
+}
+
+// addUncountedStep is needed because a slow relay may make nearly all its polls during the time probes.
+func (p *polls) addUncountedStep(by time.Duration) {
+	for _, pause := range p.pauseByInstance {
+		pause.slept, pause.lastStep = pause.slept+pause.lastStep, by
 	}
 }
 
@@ -73,7 +88,7 @@ func (p *polls) interrupt(instance string) {
 	for key, s := range p.byStatement {
 		if name := history.InstanceOf(key.Link); instance == "" || name == instance {
 			s.isInterrupted = true
-			delete(p.lastIdleAtByInstance, name)
+			delete(p.pauseByInstance, name)
 		}
 	}
 }

@@ -85,6 +85,8 @@ func (r *relays) observe(e *history.Event, publisher faults.Role, l *ledgers) {
 		}
 	case e.Probe != nil: // a duplicate that a probe releases shows no rhythm
 		r.duplicates.forgetStreaks()
+	case e.Clock != nil && e.Clock.IsUncounted:
+		r.polls.addUncountedStep(e.Clock.By)
 	case e.Stall != nil, e.Kind == history.KindRelaysHeld:
 		r.polls.interrupt("")
 	}
