@@ -50,6 +50,8 @@ type prober struct {
 	// tables are what the database's log showed at the first move of the series. Reading the log of a relay that spins takes long.
 	series moveSeries
 	tables eventpath.HopTables
+	// missedSteps are the steps of the first hour that could not use the clock, because the target was busy.
+	missedSteps []time.Duration
 }
 
 // moveSeries identifies the time probes between which nothing has changed.
@@ -76,12 +78,15 @@ func spareOrders(s scenario.Scenario, count int) (spare []string) {
 // Probe carries out the probe that the outlook calls for.
 func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	probe := o.Probe
-	if probe.Kind == history.ProbeTime && p.Skipper.CanProbe(ctx, probe.Moved) {
-		return p.passTime(ctx, probe)
-	} else if probe.Kind == history.ProbeTime {
-		return p.moveTime(ctx, probe)
+	if probe.Kind == history.ProbeTime {
+		return p.probeTime(ctx, probe)
 	}
-	p.series = moveSeries{}
+	// Only the clock ends a timer in memory. So a target that was busy, and is idle again, gets its hour before the extra order.
+	if probe.Kind == history.ProbeOrder && len(p.missedSteps) > 0 && p.Skipper.CanProbe(ctx, p.missedSteps[0]) {
+		probe.Kind, probe.Moved, p.missedSteps = history.ProbeTime, p.missedSteps[0], p.missedSteps[1:]
+		return p.passTime(ctx, probe)
+	}
+	p.series, p.missedSteps = moveSeries{}, nil
 	p.Nemesis.Health.TolerateTargetErrors()
 	if probe.Kind == history.ProbeRestart {
 		p.Leases.Forget()
@@ -105,6 +110,17 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	p.record(probe)
 	p.PlaceOrder(ctx, scenario.Order{Order: probe.Order, Customer: o.Customer})
 	return ctx.Err()
+}
+
+// probeTime moves the clock if it can, and otherwise the stored times.
+func (p *prober) probeTime(ctx context.Context, probe history.Probe) error {
+	if p.Skipper.CanProbe(ctx, probe.Moved) {
+		return p.passTime(ctx, probe)
+	}
+	if probe.Moved < outlook.LongestLease && p.Skipper.IsBusy() {
+		p.missedSteps = append(p.missedSteps, probe.Moved)
+	}
+	return p.moveTime(ctx, probe)
 }
 
 // moveTimeOutsideDatabase ages the leases in each Redis, unless the clock does that, and notes them in the probe. Nothing shows

@@ -157,9 +157,12 @@ func (d draw) chooseCells(ctx context.Context, run *sweep.Run) ([]plan.Cell, err
 	}
 	cells, err := run.Plan(ctx)
 	cells = slices.DeleteFunc(cells, func(c plan.Cell) bool {
-		return new(Job).WhyNotApplicable(c.Scenario) != "" || d.Bug != NoBug && !c.Fault.At.Link.Is(d.Bug.symptom().role)
+		isOfOtherRole := d.Bug != NoBug && !c.Fault.At.Link.Is(d.Bug.symptom().role)
+		return new(Job).WhyNotApplicable(c.Scenario) != "" || isOfOtherRole || !strings.Contains(c.String(), d.OnlyCell)
 	})
-	cells = slices.DeleteFunc(cells, func(c plan.Cell) bool { return !strings.Contains(c.String(), d.OnlyCell) })
+	if err == nil && len(cells) == 0 && d.OnlyCell != "" {
+		return nil, fmt.Errorf("no cell's name contains %q", d.OnlyCell)
+	}
 	if d.Bug == NoBug && d.CellSeed != 0 {
 		rand.New(rand.NewPCG(d.CellSeed, 0)).Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
 		cells = cells[:min(len(cells), cellsOfCorrectOutbox)]

@@ -57,7 +57,7 @@ func TestARealProgramIsNotFreedFromALeaseThatItRenews(t *testing.T) {
 	}
 }
 
-// Only the clock ends a timer in memory. A job that takes longer on a slow machine must not take the clock from the later probes.
+// Only the clock ends a timer in memory. A job that takes longer on a slow machine must not take that time from the target.
 func TestAConsumerThatWasBusyOnceStillGetsItsHourlyTimer(t *testing.T) {
 	for _, bug := range []Bug{NeverReclaims, NoBug} {
 		t.Run(string(bug), func(t *testing.T) {

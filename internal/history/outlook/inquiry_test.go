@@ -358,6 +358,20 @@ func TestTheCheckerNoticesAWaitThatWasCutShort(t *testing.T) {
 	}
 }
 
+// A trial repeats the probes that a busy target kept off the clock. Older rows in their place could cause a loss.
+func TestOnlyTheClockMayPutOffTheExtraOrder(t *testing.T) {
+	w := owingAnEvent(t, stated(), 1)
+	w.waitForVerdict().wantOutcome(t, history.Stuck, "")
+	i := slices.IndexFunc(w.events, func(e history.Event) bool { return e.Probe != nil && e.Probe.Kind == history.ProbeOrder })
+	for _, isOnClock := range []bool{true, false} {
+		changed := slices.Clone(w.events[:i+1])
+		changed[i].Probe = &history.Probe{Kind: history.ProbeTime, Role: faults.Relay, Decided: w.events[i].Probe.Decided, Moved: time.Minute, OnClock: isOnClock}
+		if why := Conclude(changed).WhyTooEarly; (why == "") != isOnClock {
+			t.Errorf("a time probe with OnClock %t in place of the order gets %q", isOnClock, why)
+		}
+	}
+}
+
 // A deadline is polls or seconds, whichever takes longer. A relay that pauses only after a fault has no such excuse.
 func TestALateEventMayOnlyHaveAwaitedARarePoll(t *testing.T) {
 	for _, c := range []struct {

@@ -114,7 +114,9 @@ func (f *Fold) whyNotDue(p *history.Probe) string {
 		return f.whyNotDueInAnyVersion(p)
 	}
 	o := f.Ask(Question{Now: p.Decided.At})
-	if o.Step == Probe && o.Probe.Kind == p.Kind && o.Probe.Role == p.Role {
+	putsOffOrder := p.OnClock && o.Probe.Kind == history.ProbeOrder // more time can only clear the role
+	isKindDue := o.Probe.Kind == p.Kind || putsOffOrder
+	if o.Step == Probe && isKindDue && o.Probe.Role == p.Role {
 		return ""
 	}
 	return "the harness probed the " + string(p.Role) + " too early: " + cmp.Or(Describe(o.Reasons), "another step was due")

@@ -15,13 +15,8 @@ import (
 
 // This file lets minutes or days pass, for a time probe or an elapse.
 
-const (
-	// patience is how much real time the target gets to become idle.
-	patience = 5 * time.Second
-	// patienceForJob is for a target that was idle at a probe, so that a step has only made some job due. Without the clock, no
-	// later probe could end a timer in memory. A target with maxArrivalsInJob reads in that time is in a loop instead.
-	patienceForJob, maxArrivalsInJob = time.Minute, 1000
-)
+// patience is how much real time the target gets to become idle.
+const patience = 5 * time.Second
 
 // CanElapse waits until the target is idle, and reports whether the clock can then let so much time pass. If it cannot, the
 // caller has to move the times in the rows.
@@ -31,14 +26,20 @@ func (s *Skipper) CanElapse(ctx context.Context, d time.Duration) bool {
 
 // CanProbe is [Skipper.CanElapse] for a time probe.
 func (s *Skipper) CanProbe(ctx context.Context, d time.Duration) bool {
-	canProbe := s.canPass(ctx, d, func(room outlook.ClockRoom) bool {
+	return s.canPass(ctx, d, func(room outlook.ClockRoom) bool {
 		step := recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().ShortestUsualStep(d) })
 		return s.Leases.BearsSteps(step) && recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.Pace().CanProbeOnClock(d, room) })
 	})
-	if canProbe {
-		s.wasIdleAtProbe.Store(true)
+}
+
+// IsBusy reports whether the skipper has waited in vain for an idle moment, and has seen none since.
+func (s *Skipper) IsBusy() bool {
+	if s == nil {
+		return false
 	}
-	return canProbe
+	s.turn.Lock()
+	defer s.turn.Unlock()
+	return s.isBusy
 }
 
 func (s *Skipper) canPass(ctx context.Context, d time.Duration, fits func(outlook.ClockRoom) bool) bool {
@@ -48,21 +49,17 @@ func (s *Skipper) canPass(ctx context.Context, d time.Duration, fits func(outloo
 	s.turn.Lock()
 	defer s.turn.Unlock()
 	s.learnIdleTimeout(ctx, d)
-	if s.isNeverIdle || !s.Stack.Clock.CanAdvance(d) || !fits(s.usualRoom()) {
+	if s.isBusy || !s.Stack.Clock.CanAdvance(d) || !fits(s.usualRoom()) {
 		return false
 	}
-	s.isNeverIdle = s.awaitRoom(ctx) == 0
-	return !s.isNeverIdle && fits(s.usualRoom()) // the wait may have found a worker
+	s.isBusy = s.awaitRoom(ctx) == 0
+	return !s.isBusy && fits(s.usualRoom()) // the wait may have found a worker
 }
 
 // awaitRoom returns the longest step that is possible, or 0 if the target did not become idle in time.
 func (s *Skipper) awaitRoom(ctx context.Context) time.Duration {
 	const interval = 3 * time.Millisecond
-	begin, arrivals := time.Now(), s.Board.SkipRoom(s.isOnClock).Arrivals
-	mayBeInJob := func() bool {
-		return s.wasIdleAtProbe.Load() && time.Since(begin) < patienceForJob && s.Board.SkipRoom(s.isOnClock).Arrivals-arrivals < maxArrivalsInJob
-	}
-	for s.Choice.WhyReal() == "" && (time.Since(begin) < patience || mayBeInJob()) {
+	for begin := time.Now(); s.Choice.WhyReal() == "" && time.Since(begin) < patience; {
 		if room := s.room(); room.Now > 0 {
 			return room.Now
 		}
@@ -99,9 +96,9 @@ func (s *Skipper) Pass(ctx context.Context, d time.Duration, isOver func() (bool
 // awaitNextStep waits until the target is idle, and returns the next step of a passage.
 func (s *Skipper) awaitNextStep(ctx context.Context, left, total time.Duration) time.Duration {
 	step := left
-	if !s.isNeverIdle { // a target that has become busy for good only sees long pauses
+	if !s.isBusy { // a busy target only sees long pauses
 		room := s.awaitRoom(ctx)
-		if s.isNeverIdle = room == 0; !s.isNeverIdle {
+		if s.isBusy = room == 0; !s.isBusy {
 			step = min(step, room)
 		}
 	}

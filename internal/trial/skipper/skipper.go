@@ -7,7 +7,6 @@ import (
 	"context"
 	"regexp"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -55,10 +54,8 @@ type Skipper struct {
 
 	inspector  *clock.Inspector
 	hasSkipped bool
-	// isNeverIdle is true once a wait for an idle moment has failed.
-	isNeverIdle bool
-	// wasIdleAtProbe is true once a time probe has used the clock.
-	wasIdleAtProbe atomic.Bool
+	// isBusy is true after a wait for an idle moment has failed, until the clock finds the target idle again.
+	isBusy bool
 	// hasForkedWorker is true if the target had such a process when it was last seen asleep.
 	hasForkedWorker bool
 	// idleTimeout is how long the database keeps an idle session. It is 0 while no such timeout is known.
@@ -125,6 +122,7 @@ func (s *Skipper) stepIfIdle(ctx context.Context, step time.Duration) (bool, err
 	if step = min(step, s.room().Now); step == 0 || !s.Stack.Clock.CanAdvance(step) {
 		return false, nil
 	}
+	s.isBusy = false
 	skip := s.Leases.Fit(history.ClockSkip{By: step}, 0)
 	if err := s.step(ctx, skip); err != nil {
 		return true, err
