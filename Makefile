@@ -97,7 +97,8 @@ test-more: ## the other tests on real servers that CI runs
 
 .PHONY: whole
 whole: ## all tests with their variants; PARTS=command for one part, TESTFLAGS=-race as every night
-	@.ci/needs
+	@# One test records a browser, which the script looks for only in CI.
+	@CI=true .ci/needs
 	TESTFLAGS='$(TESTFLAGS)' .ci/whole $(PARTS)
 
 .PHONY: cross
