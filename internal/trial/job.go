@@ -11,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/trial/origins"
 	"github.com/outboxtest/outboxtest/internal/trial/skipper"
 
@@ -217,22 +216,7 @@ func (t *trial) createResources(ctx context.Context) (err error) {
 		return fmt.Errorf("make the trial's stream: %w", err)
 	}
 	t.stream = stream
-	if err := t.launcher.CreateDestinationStreams(ctx); err != nil {
-		return err
-	}
-	if len(t.scenario.AllFaults()) == 0 {
-		disableErrors(stream)
-		for _, d := range t.launcher.Destinations {
-			disableErrors(d.Stream)
-		}
-	}
-	return nil
-}
-
-func disableErrors(stream broker.Stream) {
-	if injector, ok := stream.(broker.ErrorInjector); ok {
-		injector.DisableErrors()
-	}
+	return t.launcher.CreateDestinationStreams(ctx)
 }
 
 // dropResources drops what [trial.createResources] has created on the servers.

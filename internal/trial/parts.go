@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/connections"
@@ -71,6 +72,21 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 	return cmp.Or(err, t.instances.UseOperations(l.Target.Operations))
 }
 
+// onFaultFired runs before the fault has any effect, so the streams know of it when a connection ends.
+func (t *trial) onFaultFired(f wire.FiredFault) {
+	allowError(t.stream)
+	for _, d := range t.launcher.Destinations {
+		allowError(d.Stream)
+	}
+	t.nemesis.OnFaultFired(f)
+}
+
+func allowError(stream broker.Stream) {
+	if injector, ok := stream.(broker.ErrorInjector); ok {
+		injector.AllowError()
+	}
+}
+
 // createRemainingComponents creates the components that need the trial's database or stream, and passes each component its
 // dependencies.
 func (t *trial) createRemainingComponents(j *Job) {
@@ -103,7 +119,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 			t.observePooler(j.poolerObstacles, o)
 		},
 		OnSent:         t.options.Origins.OnSent(),
-		OnFaultFired:   func(f wire.FiredFault) { t.nemesis.OnFaultFired(f) },
+		OnFaultFired:   t.onFaultFired,
 		OnHoldReleased: func(f wire.FiredFault) { t.nemesis.OnHoldReleased(f) },
 		PoisonRefusal:  t.recorder.RefusalOfPoison(poisonOrderSet(t.scenario), t.launcher.Stack.Broker.Descriptor().PoisonRefusal),
 		ClientDelay:    t.recorder.Delay,

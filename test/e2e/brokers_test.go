@@ -75,6 +75,7 @@ func TestSmokeSQS(t *testing.T) {
 	s := sessionOnBroker(t, "sqs")
 	if whole {
 		t.Run("deduplication", func(t *testing.T) { testDeduplication(t, s) })
+		t.Run("without keep-alive", func(t *testing.T) { testWithoutKeepAlive(t, s) })
 	}
 	runBrokerCases(t, s, []brokerCase{
 		{"polling-batches", `0/broker "publish"`, ""},

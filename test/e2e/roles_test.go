@@ -78,6 +78,8 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"relay-doubles-its-pauses", targets.RoleRelay, doublePauses},
 		{"relay-gives-up-on-what-another-tried", targets.RoleRelay, giveUpTried},
 		{"relay-numbers-within-groups", targets.RoleRelay, numberInGroups},
+		{"relay-reconnects-for-each-batch", targets.RoleRelay, sendWithoutKeepAlive(true)},
+		{"relay-reconnects-and-ignores-entries", targets.RoleRelay, sendWithoutKeepAlive(false)},
 		{"relay-has-no-timeout", targets.RoleRelay, pollWithoutTimeout(false)},
 		{"relay-counts-on-tcp", targets.RoleRelay, pollWithoutTimeout(true)},
 		{"relay-marks-when-it-is-stopped", targets.RoleRelay, stopGracefully(true)},

@@ -273,6 +273,7 @@ func LongestAckWait(consumers []Consumer) time.Duration {
 
 // ErrorInjector is a stream that injects errors of its own after a connection has ended.
 type ErrorInjector interface {
-	// DisableErrors is for a trial without faults, in which a client may end a connection by itself.
-	DisableErrors()
+	// AllowError is called when a fault fires, and allows one error for each topic. The end of a connection is no
+	// reason alone, because a client may end every connection by itself.
+	AllowError()
 }

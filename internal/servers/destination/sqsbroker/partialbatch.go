@@ -20,8 +20,8 @@ import (
 // would pass.
 //
 // The gateway therefore injects such failures. When a connection that used a queue ends, the gateway refuses one
-// entry of the next batch for that queue. Real SQS may do the same at any time. A trial without faults
-// switches this off.
+// entry of the next batch for that queue. Real SQS may do the same at any time. Clients also end connections by
+// themselves, some after every request. So each fault allows only one refusal for each queue, and a retry succeeds.
 //
 // The gateway refuses the first entry of the batch. This exposes targets that count the successful entries and
 // assume that those are the first ones. In a FIFO queue the gateway refuses the last entry, because any other
@@ -37,19 +37,27 @@ type batchFailureInjector struct {
 	mu               sync.Mutex
 	usedQueuesByConn map[net.Conn]map[string]bool // the queues that each connection has used
 	queuesToFail     map[string]bool
-	exemptStreams    []*Stream
+	// refusedQueuesByStream has the queues that have refused an entry since the last fault. A stream is missing before its
+	// first fault.
+	refusedQueuesByStream map[*Stream]map[string]bool
 }
 
-// DisableErrors implements [broker.ErrorInjector].
-func (s *Stream) DisableErrors() { s.broker.gateway.batchFailures.setExempt(s, true) }
+// AllowError implements [broker.ErrorInjector].
+func (s *Stream) AllowError() { s.broker.gateway.batchFailures.allowRefusal(s) }
 
-func (t *batchFailureInjector) setExempt(stream *Stream, isExempt bool) {
+func (t *batchFailureInjector) allowRefusal(stream *Stream) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.exemptStreams = slices.DeleteFunc(t.exemptStreams, func(other *Stream) bool { return other == stream })
-	if isExempt {
-		t.exemptStreams = append(t.exemptStreams, stream)
+	if t.refusedQueuesByStream == nil {
+		t.refusedQueuesByStream = map[*Stream]map[string]bool{}
 	}
+	t.refusedQueuesByStream[stream] = map[string]bool{}
+}
+
+func (t *batchFailureInjector) forgetStream(stream *Stream) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.refusedQueuesByStream, stream)
 }
 
 // usedQueuesContextKey is the context key for the set of queues that a request's connection has used.
@@ -96,7 +104,13 @@ func (t *batchFailureInjector) shouldRefuseEntry(ctx context.Context, c *apiCall
 		return false
 	}
 	delete(t.queuesToFail, queue)
-	return !slices.ContainsFunc(t.exemptStreams, func(s *Stream) bool { return s.includesQueue(queue) })
+	for stream, hasRefused := range t.refusedQueuesByStream {
+		if stream.includesQueue(queue) && !hasRefused[queue] {
+			hasRefused[queue] = true
+			return true
+		}
+	}
+	return false
 }
 
 // failureAfterBrokenConn returns the id of the entry that the gateway refuses after a broken connection, with its error.

@@ -14,8 +14,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 )
 
-// After a broken connection a part of the next batch is refused, once, and is not in the
-// log; before one nothing is.
+// After a fault has ended a connection, an entry of the next batch is refused and is not in the log. Connections that
+// the client ends by itself, before the fault or after the refusal, change nothing.
 func testRefused(t *testing.T, s *SQS) {
 	stream := freshStream(t, s)
 	transport := &http.Transport{}
@@ -38,10 +38,10 @@ func testRefused(t *testing.T, s *SQS) {
 		}
 		return fmt.Sprint(text, len(decoded.Successful))
 	}
-	broken := func() {
+	disconnect := func() {
 		t.Helper()
 		transport.CloseIdleConnections()
-		for ; ; time.Sleep(time.Millisecond) { // the door hears of it a little later
+		for ; ; time.Sleep(time.Millisecond) { // the gateway hears of it a little later
 			s.gateway.batchFailures.mu.Lock()
 			heard := s.gateway.batchFailures.queuesToFail[stream.Topic()]
 			s.gateway.batchFailures.mu.Unlock()
@@ -49,9 +49,14 @@ func testRefused(t *testing.T, s *SQS) {
 				return
 			}
 			if t.Context().Err() != nil {
-				t.Fatal("the door does not hear of a broken connection")
+				t.Fatal("the gateway does not hear of the end of a connection")
 			}
 		}
+	}
+	breakConnection := func() {
+		t.Helper()
+		stream.AllowError()
+		disconnect()
 	}
 	expect := func(got, want string) {
 		t.Helper()
@@ -59,14 +64,16 @@ func testRefused(t *testing.T, s *SQS) {
 			t.Errorf("a batch is answered with %q, want %q", got, want)
 		}
 	}
+	disconnect()
 	expect(batch("a", "b"), "2")
-	broken()
+	breakConnection()
 	expect(batch("c", "d"), "c InternalError false 1")
+	disconnect()
 	expect(batch("c"), "1")
-	broken()
+	breakConnection()
 	expect(batch("e"), "e InternalError false 0")
 
-	broken()
+	breakConnection()
 	form := url.Values{"Action": {"SendMessageBatch"}, "Version": {"2012-11-05"}}
 	for i, body := range []string{"f", "g"} {
 		form.Set(fmt.Sprintf("SendMessageBatchRequestEntry.%d.Id", i+1), body)
@@ -86,11 +93,6 @@ func testRefused(t *testing.T, s *SQS) {
 	if got := bodies(t, stream, 1); got != "a b d c g f g" {
 		t.Errorf("the log is %q", got)
 	}
-
-	stream.DisableErrors()
-	expect(batch("h"), "1")
-	broken()
-	expect(batch("i", "j"), "2")
 }
 
 // What is left of a batch without the entries a and c, in both protocols.

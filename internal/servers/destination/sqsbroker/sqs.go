@@ -128,7 +128,7 @@ func (s *SQS) unregisterStream(stream *Stream) {
 	defer s.mu.Unlock()
 	s.streams = slices.DeleteFunc(s.streams, func(other *Stream) bool { return other == stream })
 	s.gateway.forgetQueues(stream.includesQueue)
-	s.gateway.batchFailures.setExempt(stream, false)
+	s.gateway.batchFailures.forgetStream(stream)
 	maps.DeleteFunc(s.precreatedQueueByName, func(name string, _ *precreatedQueue) bool { return stream.Matches(name) })
 }
 
