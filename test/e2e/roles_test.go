@@ -16,7 +16,7 @@ import (
 
 // variations returns the targets that these tests define, each with its own Go functions as roles.
 func variations() []targets.Target {
-	return slices.Concat(oneRoleVariations(polling.Target()), []targets.Target{appRelays(), scriptBesideCursor(), receiverOfOneAttempt()}, httpVariations(), namedVariations(), cdcVariations(),
+	return slices.Concat(oneRoleVariations(polling.Target()), []targets.Target{appRelays("app-relays", polling.Relay), scriptBesideCursor(), receiverOfOneAttempt()}, httpVariations(), namedVariations(), cdcVariations(),
 		jetStreamVariations(), restartVariations(), handlerVariations(), consumerServiceVariations(), redisVariations(), wholeVariations())
 }
 
@@ -172,10 +172,10 @@ func scriptBesideCursor() targets.Target {
 	return t
 }
 
-// appRelays is polling with its relay in the app's process.
-func appRelays() targets.Target {
+// appRelays is polling with the given relay in the app's process.
+func appRelays(name string, relay targets.RoleFunc) targets.Target {
 	t := polling.Target()
-	t.Name, t.Relay = "app-relays", targets.Relay{InApp: true}
+	t.Name, t.Relay = name, targets.Relay{InApp: true}
 	t.Go = maps.Clone(t.Go)
 	delete(t.Go, targets.RoleRelay)
 	t.Go[targets.RoleApp] = func(ctx context.Context) error {
@@ -183,7 +183,7 @@ func appRelays() targets.Target {
 		var running sync.WaitGroup
 		defer running.Wait()
 		defer cancel()
-		running.Go(func() { _ = polling.Relay(ctx) }) // returns only when ctx ends
+		running.Go(func() { _ = relay(ctx) }) // returns only when ctx ends
 		return polling.App(ctx)
 	}
 	return t
