@@ -68,7 +68,7 @@ func TestDoctorPassesACorrectTarget(t *testing.T) { //nolint:gocognit // the tes
 	for name, target := range map[string]targets.Target{
 		"polling":        reference(t),
 		"an app by HTTP": variation(t, "app-by-http"),
-		"a relay by app": variation(t, "app-relays-slowly"),
+		"a relay by app": variation(t, "app-relays-old-rows"), // it polls for nothing while a row ages, so a recording shows its timer
 		"commits later":  variation(t, "app-by-http-commits-later"),
 		"several in one": variation(t, "relay-publishes-batches"),
 		"a relay's file": relayWithAFile(t),
@@ -86,8 +86,8 @@ func TestDoctorPassesACorrectTarget(t *testing.T) { //nolint:gocognit // the tes
 				t.Fatalf("the verdict is %s:\n%s", out.Verdict(), stepsText(out.Steps))
 			}
 			t.Logf("%+v\n%+v\n%q\n%s", *out.Pace, *out.Estimate, out.Advice, stepsText(out.Steps))
-			// The roles of these targets pause for at least 10 ms when a poll has found nothing. A busy machine adds any time to that.
-			if poll := out.Pace.Poll; poll < 10*time.Millisecond || target.Relay.InApp && poll < slowPollPause {
+			// The roles of these targets pause for 10 ms when a poll has found nothing. A busy machine adds any time to that.
+			if poll := out.Pace.Poll; poll < 10*time.Millisecond {
 				t.Errorf("the poll interval is %v", poll)
 			}
 			if out.Pace.Return <= 0 || out.Pace.Return < time.Second && name == "a lease of 2 s" {

@@ -28,7 +28,7 @@ import (
 // wholeVariations returns the targets that only "make whole" needs.
 func wholeVariations() (list []targets.Target) {
 	reference := polling.Target()
-	list = append(list, appRelays("app-relays-slowly", pollSlowly))
+	list = append(list, appRelays("app-relays-old-rows", publishOldRows))
 	for _, v := range []struct {
 		name, role string
 		run        targets.RoleFunc
@@ -114,17 +114,6 @@ func isRefusedLogin(err error) bool {
 }
 
 func isWrongPassword(err error) bool { return sqlStateOf(err) == "28P01" }
-
-// slowPollPause is longer than the time after an order in which the doctor takes an app's poll for a wake-up.
-const slowPollPause = 150 * time.Millisecond
-
-func pollSlowly(ctx context.Context) error {
-	var broker parts.Broker
-	return parts.RunRelay(ctx, &broker, func(ctx context.Context, conn parts.Conn) (bool, error) {
-		time.Sleep(slowPollPause)
-		return publishUnpublished(ctx, conn, &broker)
-	})
-}
 
 // publishOldRows leaves each row in the outbox for a second.
 func publishOldRows(ctx context.Context) error {
