@@ -38,29 +38,35 @@ func giveUpOnEvent(ctx context.Context) error {
 	})
 }
 
-// stageEvents commits only the order. A loop in each instance later moves its event into the outbox, in one transaction.
-func stageEvents(ctx context.Context) error {
-	var db parts.ConnPool
-	defer db.Close()
-	go func() {
-		for range time.Tick(200 * time.Millisecond) {
-			_ = db.WithConn(ctx, func(ctx context.Context, conn parts.Conn) error {
-				return inTransaction(ctx, conn, parts.Request{}, func() error {
-					_, err := conn.Exec(ctx, `WITH taken AS (UPDATE orders SET is_staged = false WHERE is_staged RETURNING ref, customer)
-						INSERT INTO outbox (event_id, payload) SELECT gen_random_uuid(), json_build_object('order', ref, 'customer', customer) FROM taken`)
+// stageEvents commits only the order, and answers after the delay. A loop in each instance moves the order's event
+// into the outbox, in one transaction.
+func stageEvents(answerDelay time.Duration) func(context.Context) error {
+	return func(ctx context.Context) error {
+		var db parts.ConnPool
+		defer db.Close()
+		go moveStagedEvents(ctx, &db)
+		return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
+			defer time.Sleep(answerDelay)
+			return db.WithConn(ctx, func(ctx context.Context, conn parts.Conn) error {
+				return inTransaction(ctx, conn, req, func() error {
+					_, err := conn.Exec(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2)`, req.Order, req.Customer)
 					return err
 				})
 			})
-		}
-	}()
-	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
-		return db.WithConn(ctx, func(ctx context.Context, conn parts.Conn) error {
-			return inTransaction(ctx, conn, req, func() error {
-				_, err := conn.Exec(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2)`, req.Order, req.Customer)
+		})
+	}
+}
+
+func moveStagedEvents(ctx context.Context, db *parts.ConnPool) {
+	for range time.Tick(200 * time.Millisecond) {
+		_ = db.WithConn(ctx, func(ctx context.Context, conn parts.Conn) error {
+			return inTransaction(ctx, conn, parts.Request{}, func() error {
+				_, err := conn.Exec(ctx, `WITH taken AS (UPDATE orders SET is_staged = false WHERE is_staged RETURNING ref, customer)
+					INSERT INTO outbox (event_id, payload) SELECT gen_random_uuid(), json_build_object('order', ref, 'customer', customer) FROM taken`)
 				return err
 			})
 		})
-	})
+	}
 }
 
 const lookBackSchema = pausesSchema + `, ADD COLUMN created timestamptz NOT NULL DEFAULT now()`

@@ -71,14 +71,18 @@ func TestATransactionThatTakesLong(t *testing.T) {
 	}
 }
 
-// The outbox row is written after the answer, by whichever instance comes first. Only the order's own commit can be held.
+// A loop in whichever instance comes first writes the outbox row, after the answer or by chance before it. Only the
+// order's own commit can be held.
 func TestOrdersOverlapAlthoughALoopWritesTheirEvents(t *testing.T) {
-	target := variation(t, "app-stages-its-events")
-	addSchema(`ALTER TABLE orders ADD COLUMN is_staged boolean NOT NULL DEFAULT true`)(&target)
+	s := borrowSession(t)
 	sc := parseScenario(t, "workload: [{place: {order: o1}}, {overlap: [{order: o2}, {order: o3}]}, {overlap: [{order: o4}, {order: o5}]}]\n")
-	for _, v := range runTrials(t, borrowSession(t), target, sc, 3) {
-		if v.Judgement.Verdict != properties.Pass {
-			t.Error(judgementText(v))
+	for _, name := range []string{"app-stages-its-events", "app-stages-its-events-and-answers-late"} {
+		target := variation(t, name)
+		addSchema(`ALTER TABLE orders ADD COLUMN is_staged boolean NOT NULL DEFAULT true`)(&target)
+		for _, v := range runTrials(t, s, target, sc, 3) {
+			if v.Judgement.Verdict != properties.Pass {
+				t.Errorf("%s: %s", name, judgementText(v))
+			}
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/properties"
@@ -29,6 +28,8 @@ type CommitStyle struct {
 	// otherConnSendsSameRequest is true if another connection of the app sends a request with the same label as the
 	// commit. The two requests may then arrive in either order.
 	otherConnSendsSameRequest bool
+	// loopWritesEvents keeps what earlier trials have shown, because in one trial the loop may commit inside every call.
+	loopWritesEvents bool
 	// isConfirmed is true if the style was observed on an order whose commit the harness tried to delay. A confirmed
 	// style is not replaced by the style of other orders.
 	isConfirmed bool
@@ -55,7 +56,7 @@ func (w *Workload) NoteCommitStyle() {
 // findCommitStyle finds out how the order was committed. If the parameter order is empty, findCommitStyle uses the
 // last order that was placed without a concurrent call and without a fault.
 func (h *commitHolder) findCommitStyle(view *history.View, commits []history.Transaction, order string) (style CommitStyle, found bool) {
-	undisturbed := ""
+	orders, undisturbed := h.readOrderCommits(view, commits), ""
 	calledAt := map[string]int{} // the index in the history of each unanswered call
 	for i, e := range view.Events {
 		switch {
@@ -69,48 +70,15 @@ func (h *commitHolder) findCommitStyle(view *history.View, commits []history.Tra
 		case e.Answer != nil:
 			if o := e.Answer.Order; o == cmp.Or(order, undisturbed) {
 				call := view.Events[calledAt[o] : i+1]
-				if s := commitStyleOfCall(call, h.findTransactionThatWroteEvent(view, commits, o), h.Commits.OrderTable); s.commitLabel != "" || !found {
+				if s := commitStyleOfCall(call, orders.findTransactionToHold(o), h.Commits.OrderTable); s.commitLabel != "" || !found {
 					style, found = s, s.commitLabel != ""
 				}
 			}
 			delete(calledAt, e.Answer.Order)
 		}
 	}
+	style.loopWritesEvents = orders.loopWritesEvents
 	return style, found
-}
-
-// findTransactionThatWroteEvent returns the app's transaction that wrote the order's event, or else the transaction that wrote
-// the order. The event's transaction is preferred because the relay reads the event. The result is nil if the
-// order does not appear in PostgreSQL's write-ahead log.
-func (h *commitHolder) findTransactionThatWroteEvent(view *history.View, commits []history.Transaction, order string) *history.Transaction {
-	outbox := eventpath.OutboxOf(view, eventpath.Hints{CommittedQuery: h.Commits.OrderTable, PendingQuery: h.PendingQuery})
-	// A loop may write the outbox row after the answer, or in another instance. No hold on the call reaches that transaction.
-	isOwn := func(tx history.Transaction) bool { return tx.Names(order) && isOfCall(view, tx, order) }
-	if !slices.ContainsFunc(commits, isOwn) {
-		isOwn = func(tx history.Transaction) bool { return tx.Names(order) && tx.CommittedBy.ArrivedFrom(faults.App) }
-	}
-	own := make([]properties.Commit, len(commits))
-	for i, tx := range commits {
-		if isOwn(tx) {
-			own[i] = tx.Commit
-		}
-	}
-	at, _, sure := outbox.FindRow(own)
-	if placed := slices.IndexFunc(own, func(c properties.Commit) bool { return slices.ContainsFunc(c.Rows, outbox.IsOrderRow) }); !sure && placed >= 0 {
-		at = placed
-	} else if at < 0 {
-		at = slices.IndexFunc(own, func(c properties.Commit) bool { return c.Names(order) })
-	}
-	if at < 0 {
-		return nil
-	}
-	return &commits[at]
-}
-
-// isOfCall reports whether the instance that got the order sent the transaction's commit before it answered.
-func isOfCall(view *history.View, tx history.Transaction, order string) bool {
-	call, answer, request := view.Call(order), view.Answer(order), tx.CommittedBy.Request
-	return call != nil && request != nil && history.InstanceOf(request.Wire.Link) == call.Call.Instance && (answer == nil || request.Seq < answer.Seq)
 }
 
 // commitStyleOfCall finds out how the app committed the transaction tx. The parameter call is the part of the

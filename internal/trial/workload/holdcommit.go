@@ -139,11 +139,12 @@ func (h *commitHolder) blockFirstAppBackend(ctx context.Context, gate database.C
 // string. The result is always empty in a trial with faults, because an app may commit an order twice after a
 // fault.
 func (h *commitHolder) orderWithWrongCommitHeld(view *history.View) string {
-	if h.Limits.HasFaults {
+	if h.Limits.HasFaults || len(h.ordersHeldAtProxy) == 0 {
 		return ""
 	}
+	orders := h.readOrderCommits(view, view.Commits())
 	for _, order := range h.ordersHeldAtProxy {
-		tx := h.findTransactionThatWroteEvent(view, view.Commits(), order)
+		tx := orders.findTransactionToHold(order)
 		if tx != nil && !slices.ContainsFunc(view.Events, func(e properties.Event) bool {
 			return e.Wire != nil && e.Wire.What == properties.WireHeld && history.ExchangeKeyOf(e.Wire) == history.ExchangeKeyOf(tx.CommittedBy.Request.Wire)
 		}) {
