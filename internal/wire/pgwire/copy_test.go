@@ -62,23 +62,48 @@ func TestReplication(t *testing.T) {
 	k.want("request #7 select", "reply #7 select, rows=1")
 }
 
-// TestAStatusThatSaysNothingNewIsIdle: only a position past data that the server
-// has sent since the last one is news.
-func TestAStatusThatSaysNothingNewIsIdle(t *testing.T) {
+// streamingTalk returns a conversation whose replication stream has begun.
+func streamingTalk(t *testing.T) *talk {
+	t.Helper()
 	k := readyTalk(t)
 	k.client(ask(`START_REPLICATION SLOT "s" LOGICAL 0/0`))
 	k.server(&pgproto3.CopyBothResponse{})
 	k.want("request #2 start_replication", "reply #2 start_replication, slot=s unread: "+reasonUnknownPlugin)
-	status := func(flushed uint64) *pgproto3.CopyData {
-		data := append([]byte{'r'}, make([]byte, 8)...) // written
-		return &pgproto3.CopyData{Data: append(binary.BigEndian.AppendUint64(data, flushed), make([]byte, 17)...)}
-	}
+	return k
+}
+
+func statusUpdate(flushed uint64) *pgproto3.CopyData {
+	data := append([]byte{'r'}, make([]byte, 8)...) // written
+	return &pgproto3.CopyData{Data: append(binary.BigEndian.AppendUint64(data, flushed), make([]byte, 17)...)}
+}
+
+func serverKeepalive(position uint64) *pgproto3.CopyData {
+	return &pgproto3.CopyData{Data: append(binary.BigEndian.AppendUint64([]byte{'k'}, position), make([]byte, 9)...)}
+}
+
+// TestAStatusThatSaysNothingNewIsIdle: only a position past data that the server
+// has sent since the last one is news.
+func TestAStatusThatSaysNothingNewIsIdle(t *testing.T) {
+	k := streamingTalk(t)
 	data := &pgproto3.CopyData{Data: []byte("w.....")}
-	k.client(status(0))
+	k.client(statusUpdate(0))
 	k.want("oneway #3 status, idle")
-	k.client(status(7)) // after a keepalive
+	k.client(statusUpdate(7)) // after a keepalive
 	k.want("oneway #4 status, idle position=7")
 	k.server(data)
-	k.client(status(7), status(9), status(9))
+	k.client(statusUpdate(7), statusUpdate(9), statusUpdate(9))
 	k.want("push #5 xlogdata", "oneway #6 status, idle position=7", "oneway #7 status, position=9", "oneway #8 status, idle position=9")
+}
+
+// A slow client answers a keepalive after the server has sent data. That answer must not take the number of the
+// update that confirms the data, because a fault at "status" #1 would then fire too early.
+func TestALateAnswerToAKeepaliveIsIdle(t *testing.T) {
+	k := streamingTalk(t)
+	k.server(serverKeepalive(5), serverKeepalive(7), &pgproto3.CopyData{Data: []byte("w.....")}, serverKeepalive(9))
+	k.want("push #3 keepalive, idle", "push #4 keepalive, idle", "push #5 xlogdata", "push #6 keepalive, idle")
+	k.client(statusUpdate(5), statusUpdate(7))
+	k.want("oneway #7 status, idle position=5", "oneway #8 status, idle position=7")
+	// The keepalive behind the data lies past the data's commit, so the answer to it confirms the data.
+	k.client(statusUpdate(9))
+	k.want("oneway #9 status, position=9")
 }
