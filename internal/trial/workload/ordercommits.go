@@ -11,9 +11,10 @@ import (
 
 // orderCommits finds the transaction of an order that an overlap has to hold.
 type orderCommits struct {
-	view    *history.View
-	commits []history.Transaction
-	outbox  eventpath.Outbox
+	view *history.View
+	// commitsByOrder holds the transactions that name each order, in the order of their commits.
+	commitsByOrder map[string]transactions
+	outbox         eventpath.Outbox
 	// loopWritesEvents is true if a loop of the app writes the outbox rows. Its commit falls into an order's call
 	// only by chance, so no hold on the call can rely on it.
 	loopWritesEvents bool
@@ -21,54 +22,78 @@ type orderCommits struct {
 
 func (h *commitHolder) readOrderCommits(view *history.View, commits []history.Transaction) orderCommits {
 	outbox := eventpath.OutboxOf(view, eventpath.Hints{CommittedQuery: h.Commits.OrderTable, PendingQuery: h.PendingQuery})
-	c := orderCommits{view: view, commits: commits, outbox: outbox}
+	c := orderCommits{view: view, commitsByOrder: groupByOrder(commits), outbox: outbox}
 	// A fault can move or prevent a call's own commit, so only a trial without faults shows a loop.
 	c.loopWritesEvents = h.CommitStyle.loopWritesEvents || !h.Limits.HasFaults && c.isAnyEventWrittenByLoop()
 	return c
 }
 
-// findTransactionToHold returns the call's transaction that wrote the order's event, or else the transaction that
-// wrote the order. The event's transaction is preferred because the relay reads the event. The result is nil if the
-// order does not appear in PostgreSQL's write-ahead log.
+func groupByOrder(commits []history.Transaction) map[string]transactions {
+	byOrder := map[string]transactions{}
+	for i := range commits {
+		tx := &commits[i]
+		for _, row := range tx.Rows {
+			for _, order := range row.Orders {
+				if list := byOrder[order]; len(list) == 0 || list[len(list)-1] != tx {
+					byOrder[order] = append(list, tx)
+				}
+			}
+		}
+	}
+	return byOrder
+}
+
+// findTransactionToHold returns the call's transaction that wrote the order's event, because the relay reads the event.
+// If that transaction is not known, or if a loop writes the events, it returns the transaction that wrote the order.
+// The result is nil if the order does not appear in PostgreSQL's write-ahead log.
 func (c orderCommits) findTransactionToHold(order string) *history.Transaction {
 	own := c.ownCommits(order)
-	at, _, sure := c.outbox.FindRow(own)
-	isEventOfCall := sure && !c.loopWritesEvents
-	placed := slices.IndexFunc(own, func(commit properties.Commit) bool { return slices.ContainsFunc(commit.Rows, c.outbox.IsOrderRow) })
-	if !isEventOfCall && placed >= 0 {
-		at = placed
-	} else if at < 0 {
-		at = slices.IndexFunc(own, func(commit properties.Commit) bool { return commit.Names(order) })
+	event, sure := c.findEvent(own)
+	if sure && !c.loopWritesEvents {
+		return event
 	}
+	for _, tx := range own {
+		if slices.ContainsFunc(tx.Rows, c.outbox.IsOrderRow) {
+			return tx
+		}
+	}
+	if event == nil && len(own) > 0 {
+		return own[0]
+	}
+	return event
+}
+
+// findEvent is [eventpath.Outbox.FindRow] for transactions. It returns nil if none of them has such a row.
+func (c orderCommits) findEvent(list transactions) (tx *history.Transaction, isCertain bool) {
+	commits := make([]properties.Commit, len(list))
+	for i, tx := range list {
+		commits[i] = tx.Commit
+	}
+	at, _, isCertain := c.outbox.FindRow(commits)
 	if at < 0 {
-		return nil
+		return nil, false
 	}
-	return &c.commits[at]
+	return list[at], isCertain
 }
 
 // ownCommits returns the commits of the order's call that name the order, or else those of the whole app.
-func (c orderCommits) ownCommits(order string) []properties.Commit {
-	isOwn := func(tx history.Transaction) bool { return tx.Names(order) && isOfCall(c.view, tx, order) }
-	if !slices.ContainsFunc(c.commits, isOwn) {
+func (c orderCommits) ownCommits(order string) transactions {
+	own := c.commitsByOrder[order].where(func(tx *history.Transaction) bool { return isOfCall(c.view, tx, order) })
+	if len(own) == 0 {
 		return c.appCommits(order)
 	}
-	return c.commitsWhere(isOwn)
+	return own
 }
 
 // appCommits returns the commits of all instances of the app that name the order.
-func (c orderCommits) appCommits(order string) []properties.Commit {
-	return c.commitsWhere(func(tx history.Transaction) bool { return tx.Names(order) && tx.CommittedBy.ArrivedFrom(faults.App) })
+func (c orderCommits) appCommits(order string) transactions {
+	return c.commitsByOrder[order].where(func(tx *history.Transaction) bool { return tx.CommittedBy.ArrivedFrom(faults.App) })
 }
 
-// commitsWhere returns each matching commit at its index in c.commits. All other entries are empty.
-func (c orderCommits) commitsWhere(matches func(history.Transaction) bool) []properties.Commit {
-	matching := make([]properties.Commit, len(c.commits))
-	for i, tx := range c.commits {
-		if matches(tx) {
-			matching[i] = tx.Commit
-		}
-	}
-	return matching
+type transactions []*history.Transaction
+
+func (list transactions) where(matches func(*history.Transaction) bool) transactions {
+	return slices.DeleteFunc(slices.Clone(list), func(tx *history.Transaction) bool { return !matches(tx) })
 }
 
 // isAnyEventWrittenByLoop reports whether the app has written an order's event outside the order's call, or with a
@@ -79,10 +104,10 @@ func (c orderCommits) isAnyEventWrittenByLoop() bool {
 		if e.Call == nil || e.Call.Op != history.OpPlace {
 			return false
 		}
-		if at, _, sure := c.outbox.FindRow(c.ownCommits(e.Call.Order)); sure {
-			return containsAccesses(withoutCall, c.commits[at].CommittedBy.Accesses())
+		if event, sure := c.findEvent(c.ownCommits(e.Call.Order)); sure {
+			return containsAccesses(withoutCall, event.CommittedBy.Accesses())
 		}
-		_, _, isWrittenElsewhere := c.outbox.FindRow(c.appCommits(e.Call.Order))
+		_, isWrittenElsewhere := c.findEvent(c.appCommits(e.Call.Order))
 		return isWrittenElsewhere
 	})
 }
@@ -113,7 +138,7 @@ func containsAccesses(all [][]faults.Access, accesses []faults.Access) bool {
 }
 
 // isOfCall reports whether the instance that got the order sent the transaction's commit before it answered.
-func isOfCall(view *history.View, tx history.Transaction, order string) bool {
+func isOfCall(view *history.View, tx *history.Transaction, order string) bool {
 	call, answer, request := view.Call(order), view.Answer(order), tx.CommittedBy.Request
 	return call != nil && request != nil && history.InstanceOf(request.Wire.Link) == call.Call.Instance && (answer == nil || request.Seq < answer.Seq)
 }
