@@ -49,7 +49,11 @@ func (s *Skipper) canPass(ctx context.Context, d time.Duration, fits func(outloo
 	s.turn.Lock()
 	defer s.turn.Unlock()
 	s.learnIdleTimeout(ctx, d)
-	if s.isBusy || !s.Stack.Clock.CanAdvance(d) || !fits(s.usualRoom()) {
+	if s.isBusy || !s.Stack.Clock.CanAdvance(d) {
+		return false
+	}
+	// A worker that was seen earlier may have ended, as the subshell of a start script does. Only the wait shows that.
+	if !s.hasForkedWorker && !fits(s.usualRoom()) {
 		return false
 	}
 	s.isBusy = s.awaitRoom(ctx) == 0
