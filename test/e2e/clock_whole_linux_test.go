@@ -70,6 +70,28 @@ func TestASpinningRelayGetsItsBackoffInSkippedTime(t *testing.T) {
 	}
 }
 
+// A forked worker bears only short steps, and an hour would take too many. A kill ends the worker together with its relay.
+func TestOnlyAWorkerThatStillRunsKeepsAnElapseOffTheClock(t *testing.T) {
+	t.Parallel()
+	for action, want := range map[string]bool{"kill": true, "cut, for: 1s": false} {
+		t.Run(action, func(t *testing.T) {
+			// The harness sees the worker while it skips the pause after the first cut. The quick polls then give it no
+			// reason to look again before the elapse.
+			sc := parseScenario(t, placeOneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', do: cut}]
+segments:
+  - workload: [{place: {order: o2}}]
+    faults: [{at: 'relay.0/broker "publish" #1 before', do: `+action+`}, {do: elapse 1h}]`)
+			target := slowRelay(t, map[string]string{"WORKER": "yes", "POLL": "0.01", "PAUSE": "20"})
+			v, err := prepareRun(t, borrowSession(t), target).try(t.Context(), 0, sc)
+			wantViolated(t, v, err)
+			isOnClock := slices.ContainsFunc(v.History, func(e history.Event) bool { return e.Fault != nil && e.Fault.OnClock })
+			if isOnClock != want {
+				t.Errorf("the hour has passed on the clock: %t, want %t", isOnClock, want)
+			}
+		})
+	}
+}
+
 func TestTheClockStaysRealWhereItMust(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*targets.Target){

@@ -33,6 +33,9 @@ def wait(db: pg.Connection, seconds: float, spin_from: float) -> None:
 def run() -> None:
     if os.environ.get("ALARM"):
         signal.alarm(3600)
+    if os.environ.get("WORKER") and os.fork() == 0:
+        while True:
+            signal.pause()
     db = pg.Connection(os.environ["OUTBOXTEST_POSTGRES_URL"])
     buffered: list[tuple[str, str]] = []  # what a client library keeps for its next connection
     spin_from = float("inf")
