@@ -61,6 +61,7 @@ func TestNATS(t *testing.T) {
 	t.Run("consumers", func(t *testing.T) { testConsumers(t, n) })
 	t.Run("hasten", func(t *testing.T) { testHasten(t, n) })
 	t.Run("backoff", func(t *testing.T) { testBackoff(t, n) })
+	t.Run("duplicate window", func(t *testing.T) { testDuplicateWindow(t, n) })
 	t.Run("clients", func(t *testing.T) { testClients(t, n) })
 	t.Run("injected errors", func(t *testing.T) { testInjectedErrors(t, n) })
 	t.Run("crash", func(t *testing.T) { testCrash(t, n) })

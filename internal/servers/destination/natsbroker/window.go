@@ -25,12 +25,15 @@ func (s *Stream) ForgetIDsAfter(ctx context.Context, sinceLastMessage time.Durat
 	if sinceLastMessage < config.Duplicates {
 		return false, nil
 	}
-	short := config
-	short.Duplicates = shortestWindow
-	if _, err = js.UpdateStream(ctx, short); err == nil {
-		err = wait.Sleep(ctx, 2*shortestWindow)
-		_, errRestore := js.UpdateStream(ctx, config)
-		err = errors.Join(err, errRestore)
+	setWindow := func(window time.Duration) error {
+		changed := config
+		changed.Duplicates = window
+		_, err := js.UpdateStream(ctx, changed)
+		return err
+	}
+	// The server starts to forget before it has stored the new window, so the first change may still use the long one.
+	if err = setWindow(shortestWindow + time.Millisecond); err == nil {
+		err = errors.Join(setWindow(shortestWindow), wait.Sleep(ctx, 2*shortestWindow), setWindow(config.Duplicates))
 	}
 	if err != nil {
 		return false, fmt.Errorf("end the duplicate window of the stream %s: %w", s.name, err)
