@@ -47,6 +47,36 @@ func TestALaterOutputIsAGhostIfItNamesItsUncommittedRow(t *testing.T) {
 	}
 }
 
+func TestAQuickRelayInTheAppHidesNoGhost(t *testing.T) {
+	const stored, tagged = `{"type":"written","id":1001}`, `{"type":"tagged","note_id":1001,"id":3001}`
+	note, row := rowOf(outboxrow.Insert, "notes", "1001"), rowOf(outboxrow.Insert, "outbox", "2001", "payload", stored)
+	tag := rowOf(outboxrow.Insert, "tags", "3001", "note_id", "1001")
+	for name, c := range map[string]struct {
+		third, fourth any
+		relayedAt     time.Duration
+		uncommitted   string
+	}{
+		"before its row, slow relay":  {tagged, tag, 2 * time.Second, "tagged"},
+		"before its row, quick relay": {tagged, tag, 1, "tagged"},
+		"after its row, slow relay":   {tag, tagged, 2 * time.Second, ""},
+		"after its row, quick relay":  {tag, tagged, 1, ""},
+	} {
+		l := lessonOfSteps(note, stored, c.third, c.fourth)
+		l.Commits[0].Changes, l.Sent[0].At = []outboxrow.Change{note, row}, c.relayedAt
+		r := mustLearn(t, withBackground(l))
+		afterFirstCommit := r.Attribute(l.Calls, l.Commits[:1]).Ledger(l.Calls, true)[0]
+		wantEqual(t, name, afterFirstCommit.Uncommitted, c.uncommitted)
+		wantEqual(t, name+", not due", afterFirstCommit.NotDue, "tagged")
+	}
+}
+
+func TestTwoMessagesOfOneRowAreDueFromItsCommit(t *testing.T) {
+	const stored = `{"type":"invited","user_id":1001,"team_id":3001}`
+	l := lessonOfSteps(rowOf(outboxrow.Insert, "users", "1001"), rowOf(outboxrow.Insert, "teams", "3001"), stored, `{"type":"greeted","user_id":1001}`)
+	l.Commits[1].Changes = append(l.Commits[1].Changes, rowOf(outboxrow.Insert, "outbox", "2001", "payload", stored))
+	wantEqual(t, "decides", strings.Join(mustLearn(t, withBackground(l)).Entry().Decides, ", "), "insert teams")
+}
+
 func TestOnlyAStoredMessageIsDueFromAnEarlierCommit(t *testing.T) {
 	for _, c := range []struct{ earlier, id, column, value, want string }{
 		{"users", "1001", "kind", "user.invited", "insert users"},

@@ -13,18 +13,33 @@ import (
 
 // outboxRowsOf returns the row of each event, or nil for one that has none.
 func (d *decider) outboxRowsOf(events []event, call Call) []*write {
-	rows, bestFit := make([]*write, len(events)), map[int]int{}
+	rows, bestFit, bestRelayedFit := make([]*write, len(events)), map[int]int{}, map[int]int{}
 	for i, e := range events {
-		if rows[i] = d.outboxRowOf(e); rows[i] != nil && !e.isSentBy(call) {
-			bestFit[rows[i].position] = max(bestFit[rows[i].position], e.fitWith(*rows[i]))
+		if rows[i] = d.outboxRowOf(e); rows[i] == nil {
+			continue
+		}
+		position, fit := rows[i].position, e.fitWith(*rows[i])
+		if bestFit[position] = max(bestFit[position], fit); !e.isSentBy(call) {
+			bestRelayedFit[position] = max(bestRelayedFit[position], fit)
 		}
 	}
 	for i, e := range events { // a request may send one event itself, and leave another to the relay
-		if rows[i] != nil && e.isSentBy(call) && e.fitWith(*rows[i]) < bestFit[rows[i].position] {
+		row := rows[i]
+		if row == nil || !e.isSentBy(call) {
+			continue
+		}
+		// A relay inside the app may be done before the answer, so the event that fits better may be from the time of the call too.
+		if fit := e.fitWith(*row); fit < bestRelayedFit[row.position] || fit < bestFit[row.position] && d.isAboutLaterCommit(e, *row) {
 			rows[i] = nil
 		}
 	}
 	return rows
+}
+
+// isAboutLaterCommit reports whether the event, if the request has sent it itself, is due only after the commit of the row.
+func (d *decider) isAboutLaterCommit(e event, row write) bool {
+	due, _, isFound := d.decideByTime(e, true)
+	return isFound && due.commit > row.commit
 }
 
 // fitWith grows with the values that the event shares with a row. A small number counts only in a field of the same name.
