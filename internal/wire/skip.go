@@ -13,6 +13,13 @@ import (
 // streamStep keeps the two ends of a replication stream from timing out, which they do after a minute by default.
 const streamStep = 10 * time.Second
 
+// LongestStepWithin returns the longest step that keeps the session of a polling client alive. A new session would hide a bug such as
+// a stale snapshot. Two steps must fit into the server's timeout, because a step between a poll and its sleep wakes nobody.
+func LongestStepWithin(idleTimeout time.Duration) time.Duration {
+	const percent = 45
+	return idleTimeout / 100 * percent
+}
+
 // SkipRoom says how far the connections let the clients' clock skip.
 type SkipRoom struct {
 	// Now is the longest step that is possible now. It is 0 while something is in flight. Usual is the longest step that is
@@ -157,8 +164,8 @@ func (r *SkipRoom) limitBy(c *conn) {
 		if c.isReplicationStream {
 			r.limitSteps(streamStep)
 		}
-		if pace.IdleTimeout > 0 { // a longer step would end a busy client's session, and with it a bug such as a stale snapshot
-			r.limitSteps(pace.IdleTimeout / 2)
+		if pace.IdleTimeout > 0 {
+			r.limitSteps(LongestStepWithin(pace.IdleTimeout))
 		}
 		if pace.MaxQuiet > 0 && (c.hasClientLastWord || !pace.IsOnlyForRequests) {
 			r.Now, r.Usual = min(r.Now, c.quietTimeLeft(pace)), min(r.Usual, pace.MaxQuiet)

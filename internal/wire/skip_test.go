@@ -58,10 +58,10 @@ func TestARequestAtTheServerKeepsTheClockReal(t *testing.T) {
 	}
 }
 
-func TestNoStepOutlastsASessionsIdleTimeout(t *testing.T) {
+func TestTwoStepsFitIntoASessionsIdleTimeout(t *testing.T) {
 	tr, _, _ := dialPaced(t, frame.Pace{IdleTimeout: time.Minute})
-	if room := tr.SkipRoom(everyInstance); room.Usual != 30*time.Second || room.Now > room.Usual {
-		t.Errorf("the clock may skip %v now and %v usually, want 30s at most", room.Now, room.Usual)
+	if room := tr.SkipRoom(everyInstance); room.Usual != 27*time.Second || room.Now > room.Usual {
+		t.Errorf("the clock may skip %v now and %v usually, want 27s at most", room.Now, room.Usual)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
 // maxStepOfWorker keeps a master, such as that of gunicorn or puma, from missing the heartbeats of its workers. It would replace
@@ -24,8 +25,8 @@ func (s *Skipper) limitStep(step time.Duration) time.Duration {
 	if s.hasForkedWorker {
 		step = min(step, maxStepOfWorker)
 	}
-	if s.idleTimeout > 0 { // a longer step would end a busy session, and the new session would hide a stall
-		step = min(step, s.idleTimeout/2)
+	if s.idleTimeout > 0 {
+		step = min(step, wire.LongestStepWithin(s.idleTimeout))
 	}
 	return step
 }
