@@ -46,7 +46,9 @@ func TestARetryWithAnotherEventIDIsAnotherEvent(t *testing.T) {
 			return m
 		}
 		l.Sent[0].Message, l.Sent[0].Destination.Kind, l.Delivered = attempt(0), c.kind, nil
-		read := mustLearn(t, l).Reader(l.Sent[0].Destination, "o1")
+		r := mustLearn(t, l)
+		wantEqual(t, c.header+" is named as left out", strings.Contains(fmt.Sprint(r.LeftOut), "keeps its message-id"), c.kind == brokers.RabbitMQ)
+		read := r.Reader(l.Sent[0].Destination, "o1")
 		wantEqual(t, c.header, read(attempt(1))[0].ID != read(attempt(2))[0].ID, c.want)
 	}
 }

@@ -62,6 +62,14 @@ func (e event) isOwnIDName(name string) bool {
 	return eventIDPattern.MatchName(name) || messageIDPattern.MatchName(name) && !mayBeOfClient
 }
 
+// hasUnstoredAMQPMessageID reports whether the event has a message-id that the relay or its client library has made up. The traffic
+// does not show which, and only the first would be a bug.
+func (e event) hasUnstoredAMQPMessageID(stored []string) bool {
+	return brokers.Of(e.Destination.Kind).HasExchanges && slices.ContainsFunc(e.fields, func(f fieldrule.Field) bool {
+		return messageIDPattern.MatchName(f.Name) && hasGeneratedPart(f.Value) && !slices.Contains(stored, f.Value)
+	})
+}
+
 // useOwnIDs names an event by the id that its relay makes up, so that a retry with another id shows. A consumer's effects say more,
 // and a receiver that also gets a stored id can go by that one.
 func (r *Route) useOwnIDs(events []event, rows []*write, delivered []event) {
@@ -74,7 +82,13 @@ func (r *Route) useOwnIDs(events []event, rows []*write, delivered []event) {
 		e, stored := events[at], append(keysOf(rows[at].Change), valuesOf(rows[at].Change)...)
 		ids := lists.Keep(e.fields, func(f fieldrule.Field) bool { return e.isOwnIDName(f.Name) && hasGeneratedPart(f.Value) })
 		isStored := func(f fieldrule.Field) bool { return slices.Contains(stored, f.Value) }
-		if len(ids) == 0 || slices.ContainsFunc(ids, isStored) || e.hasPrimaryKeyOf(rows[at].Change) {
+		if slices.ContainsFunc(ids, isStored) || e.hasPrimaryKeyOf(rows[at].Change) {
+			continue
+		}
+		if len(ids) == 0 {
+			if e.hasUnstoredAMQPMessageID(stored) {
+				r.LeftOut = lists.AppendNew(r.LeftOut, "whether a repeat keeps its message-id, which is in no outbox row (if consumers deduplicate by it, store it in the row)")
+			}
 			continue
 		}
 		if len(lists.Keep(events, func(other event) bool { return other.valueAt(ids[0].Rule) == ids[0].Value })) == 1 {
