@@ -57,6 +57,9 @@ func (s *Session) replayFile(t testing.TB, target targets.Target, path string, o
 	for _, hit := range replayed.BackgroundHits {
 		t.Logf("WARNING: %s: %s. Name the transaction or the order in its point: see docs/reference/scenario.md", path, hit)
 	}
+	for _, miss := range replayed.MissedDrops {
+		t.Logf("WARNING: %s: %s", path, miss)
+	}
 	if replayed.Judgement.Verdict == properties.Pass {
 		return nil, nil
 	}

@@ -196,7 +196,7 @@ func (c *replayCommand) writeReplay(out output.Output, dir string, in replayInpu
 	}
 	var b bytes.Buffer
 	fmt.Fprintln(&b, report.VerdictLine(result.Verdict, fmt.Sprintf("%s on %s: %s", title, targetName, formatVerdictCounts(replayed)), out.Text.UseColor))
-	c.printBackgroundHits(&b, source, replayed.BackgroundHits)
+	c.printMisses(&b, source, replayed)
 	if c.outputFlags.Evidence.IsWanted() {
 		saved.printEvidence(&b, c.outputFlags.Evidence)
 		output.PrintLines(&b, append(report.PathLines(result), report.LeftOutLines(result)...))

@@ -84,6 +84,9 @@ func (c *replayCommand) replayFolder(ctx context.Context, folder string, files [
 		if len(done.saved.BackgroundHits) > 0 {
 			line += " (WARNING: its fault hit traffic that belongs to no order)"
 		}
+		if len(done.saved.MissedDrops) > 0 {
+			line += " (WARNING: a message that its fault drops had not come)"
+		}
 		fmt.Fprintln(&summary, "  "+line)
 	}
 	_, err := fmt.Fprintf(out.Text, "%s\n%s", report.VerdictLine(all.Verdict, folder, out.Text.UseColor), &summary)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
@@ -16,16 +17,17 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 )
 
-// printBackgroundHits warns that a scenario has not tested what it was saved for.
-func (c *replayCommand) printBackgroundHits(w io.Writer, source string, hits []string) {
-	if len(hits) == 0 {
+// printMisses warns that a scenario has not tested what it was saved for.
+func (c *replayCommand) printMisses(w io.Writer, source string, replayed harness.Replayed) {
+	misses := slices.Concat(replayed.BackgroundHits, replayed.MissedDrops)
+	if len(misses) == 0 {
 		return
 	}
 	fmt.Fprintln(w, "\nWARNING: this replay may not have tested what the scenario was written for.")
-	for _, hit := range hits {
-		output.PrintLines(w, report.Wrap("  ", hit+"."))
+	for _, miss := range misses {
+		output.PrintLines(w, report.Wrap("  ", miss+"."))
 	}
-	if c.savePath == "" {
+	if c.savePath == "" && len(replayed.BackgroundHits) > 0 {
 		path := strings.TrimSuffix(source, filepath.Ext(source)) + "-new.yaml"
 		if isFaultTextRatherThanPath(source) {
 			path = "scenario.yaml"

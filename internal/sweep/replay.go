@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/meaning"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
@@ -55,6 +56,8 @@ type Replayed struct {
 	Shrunk []string `json:"shrunk,omitempty"`
 	// BackgroundHits has a sentence for each fault whose number has led it to traffic that belongs to no order.
 	BackgroundHits []string `json:"background_hits,omitempty"`
+	// MissedDrops has a sentence for each message that a fault was to drop and did not, if every execution has passed without dropping it.
+	MissedDrops []string `json:"missed_drops,omitempty"`
 	// Places has the places of the first violation of each failed property.
 	Places map[string][]report.Place `json:"places,omitempty"`
 	// Hops is the path of an event in the trial without faults. It is empty if the scenario's orders overlap.
@@ -93,6 +96,18 @@ func (r *Replayed) addExecution(j properties.Judgement, history []properties.Eve
 		r.Judgement, r.History = j, history
 	}
 	return isWorst
+}
+
+// keepCommonMissedDrops must precede [Replayed.addExecution]. A message that races with its fault is dropped in some executions only.
+func (r *Replayed) keepCommonMissedDrops(s scenario.Scenario, t triage.Trial) {
+	var missed []string
+	if t.Judgement.Verdict == properties.Pass {
+		missed = meaning.MissedDrops(s, t.History)
+	}
+	if r.Runs > 0 {
+		missed = lists.Keep(r.MissedDrops, func(sentence string) bool { return slices.Contains(missed, sentence) })
+	}
+	r.MissedDrops = missed
 }
 
 // preferFailedBaseline makes the fault-free trial the reported result, if that trial failed and the faults have
@@ -150,6 +165,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		if len(out.BackgroundHits) == 0 {
 			out.WithMeanings, out.BackgroundHits = meaning.Restore(s, t.History, baseline.History)
 		}
+		out.keepCommonMissedDrops(s, t)
 		if out.addExecution(t.Judgement, t.History) {
 			if out.Logs = keepReplayLogs(t, r.Options); r.Options.Shrink {
 				r.keepLogsIfViolated(&t)

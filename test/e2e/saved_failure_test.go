@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/builtin"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/sweep/meaning"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -85,6 +86,23 @@ func TestAFaultThatHitsAnotherOrderIsNoPass(t *testing.T) {
 				t.Errorf("the reasons are %s", why)
 			}
 		})
+	}
+}
+
+func TestAReplayNamesADropThatNeverHappened(t *testing.T) {
+	dropping := func(number int) scenario.Scenario {
+		return parseScenario(t, fmt.Sprintf(`workload: [{place: {order: o1}}]
+faults:
+  - {do: kill, at: 'relay.0/postgres "commit" of "update outbox" #1 after', drop: ['relay.0/broker "publish" #%d before']}`, number))
+	}
+	s := borrowSession(t)
+	missed := wantReplay(t, s, reference(t), dropping(9), properties.Pass).MissedDrops
+	if len(missed) != 1 || !strings.Contains(missed[0], `"publish" #9`) {
+		t.Errorf("a publish that never comes: the missed drops are %q", missed)
+	}
+	lost := wantReplay(t, s, findBuiltin(t, "publish-without-ack").Target, dropping(1), properties.Fail)
+	if missed := meaning.MissedDrops(dropping(1), lost.History); len(missed) > 0 {
+		t.Errorf("a publish that was dropped: the missed drops are %q", missed)
 	}
 }
 
