@@ -22,6 +22,14 @@ type Budget struct {
 // NewBudget returns a time budget that ends at start plus total. A total of 0 means no limit.
 func NewBudget(total time.Duration, start time.Time) Budget { return Budget{total, start.Add(total)} }
 
+// timeLeft returns 0 if there is no limit.
+func (b Budget) timeLeft() time.Duration {
+	if b.totalTime == 0 {
+		return 0
+	}
+	return time.Until(b.deadline)
+}
+
 func (b Budget) isUsedUp() bool { return b.isExceededBy(0) }
 
 func (b Budget) isExceededBy(d time.Duration) bool {

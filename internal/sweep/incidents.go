@@ -176,7 +176,8 @@ func (p *incidentPlayer) sizeBacklog(ctx context.Context, w Worker, c *incidentC
 	}
 	p.paceMu.Lock()
 	defer p.paceMu.Unlock()
-	for sample, isNeeded := c.NextSample(p.pace); isNeeded; sample, isNeeded = c.NextSample(p.pace) {
+	granted := p.run.Budget.timeLeft()
+	for sample, isNeeded := c.NextSample(p.pace, granted); isNeeded; sample, isNeeded = c.NextSample(p.pace, granted) {
 		t, err := w.Execute(ctx, sample, trial.Options{})
 		if err != nil {
 			return err
@@ -187,7 +188,7 @@ func (p *incidentPlayer) sizeBacklog(ctx context.Context, w Worker, c *incidentC
 		}
 		p.pace = pace
 	}
-	if sized, note := c.Sized(p.pace); note != "" {
+	if sized, note := c.Sized(p.pace, granted); note != "" {
 		c.Scenario, c.entry.Notes = sized, append(c.entry.Notes, note)
 		c.entry.SmallerBacklog = c.Backlog()
 	}
@@ -203,6 +204,8 @@ func describeTrial(entry *report.Variant, t triage.Trial) {
 		entry.Status = report.VariantWarning
 	case verdict == properties.UnknownResult:
 		entry.Status, entry.Reason = report.VariantUnknown, cmp.Or(t.Judgement.Blame, triage.FirstReasons(t))
+	case entry.SmallerBacklog > 0: // a busy machine must not turn a bug that needs all the orders into a pass
+		entry.Status, entry.Reason = report.VariantNotTried, report.ReasonBacklog
 	default:
 		entry.Status = report.VariantSurvived
 	}
@@ -272,7 +275,7 @@ func (p *incidentPlayer) results() (list []report.Incident) {
 				continue
 			}
 			entry := c.entry
-			if c.hasBegun && entry.Status == report.VariantNotTried {
+			if c.hasBegun && entry.Status == report.VariantNotTried && entry.Reason == "" {
 				entry.Notes = append(slices.Clip(entry.Notes), "Its trial had begun, and was ended without a verdict.")
 			}
 			out.Variants = append(out.Variants, entry)

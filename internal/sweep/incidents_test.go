@@ -185,29 +185,65 @@ func TestIncidentsThatJudgeNothingDoNotPass(t *testing.T) {
 	wantEqual(t, "statuses", []string{statusesOf(execute(t, r))}, "unknown, unknown: unknown not_applicable")
 }
 
-func TestTheReportSaysThatABacklogWasMadeSmaller(t *testing.T) {
-	for perOrder, wantsLine := range map[time.Duration]bool{2 * time.Second: true, time.Millisecond: false} {
-		r, job := newIncidentRun(t, nil)
-		r.Options.Incidents[0].Variants = []incident.Variant{{Segment: incident.Segment{Workload: []scenario.Step{{Bulk: &scenario.Bulk{Orders: 500}}}}}}
-		recorded := job.answer
-		job.answer = func(c call) (a answer) {
-			if c.scenario.Workload[0].Bulk == nil {
-				return recorded(c)
+// newBacklogRun returns a run of a short variant and a backlog of 500 orders, for a target that loses an event from so many orders on.
+func newBacklogRun(t *testing.T, perOrder time.Duration, losesFrom int) *Run {
+	t.Helper()
+	r, job := newIncidentRun(t, nil)
+	in := &r.Options.Incidents[0]
+	in.Variants = append(in.Variants[:1], incident.Variant{Name: "many", Segment: incident.Segment{Workload: []scenario.Step{{Bulk: &scenario.Bulk{Orders: 500}}}}})
+	recorded := job.answer
+	job.answer = func(c call) (a answer) {
+		if c.scenario.Workload[0].Bulk == nil {
+			return recorded(c)
+		}
+		orders, _ := c.scenario.Orders()
+		if len(orders) >= losesFrom {
+			return loss(orders[0])
+		}
+		for _, order := range orders {
+			a.events = append(a.events, properties.Event{Seq: len(a.events) + 1, Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: order}})
+		}
+		a.events = append(a.events, properties.Event{Seq: len(orders) + 1, Kind: properties.KindDrain, At: time.Duration(len(orders)) * perOrder, Drain: &properties.Drain{}})
+		return a
+	}
+	return r
+}
+
+func TestASmallerBacklogEarnsNoPass(t *testing.T) {
+	const fast, slow, never = time.Millisecond, 2 * time.Second, 1000
+	const passed, failed, unjudged = "pass, survived: survived survived", "fail, violated: survived violated", "unknown, not_tried: survived not_tried"
+	for name, c := range map[string]struct {
+		perOrder, budget time.Duration
+		losesFrom        int
+		want             string
+	}{
+		"a correct target":                     {fast, 0, never, passed},
+		"a bug that needs many orders":         {fast, 0, 490, failed},
+		"that bug on a slow machine":           {slow, 0, 490, unjudged},
+		"that bug with too short a budget":     {slow, 10 * time.Minute, 490, unjudged},
+		"that bug with a long budget":          {slow, time.Hour, 490, failed},
+		"a correct target with a long budget":  {slow, time.Hour, never, passed},
+		"a bug that the smaller backlog shows": {slow, 0, 50, failed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newBacklogRun(t, c.perOrder, c.losesFrom)
+			r.Options.Budget = c.budget
+			result := storedAndRead(t, execute(t, r))
+			if got := statusesOf(result); got != c.want || report.EndedByBudget(result) != (c.want == unjudged) {
+				t.Errorf("got %s, want %s; it %s", got, c.want, report.PartialOKLine(result))
 			}
-			orders, _ := c.scenario.Orders()
-			for _, order := range orders {
-				a.events = append(a.events, properties.Event{Seq: len(a.events) + 1, Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: order}})
+			var screen strings.Builder
+			if err := report.WriteScreen(&screen, result, false); err != nil {
+				t.Fatal(err)
 			}
-			a.events = append(a.events, properties.Event{Seq: len(orders) + 1, Kind: properties.KindDrain, At: time.Duration(len(orders)) * perOrder, Drain: &properties.Drain{}})
-			return a
-		}
-		var text strings.Builder
-		if err := report.WriteScreen(&text, execute(t, r), false); err != nil {
-			t.Fatal(err)
-		}
-		if strings.Contains(text.String(), "more than 60 orders in story") != wantsLine {
-			t.Errorf("with %v for each order:\n%s", perOrder, &text)
-		}
+			text := strings.Join(strings.Fields(screen.String()), " ")
+			for _, want := range []string{"from 500 orders to 60", "about 17 minutes", "Give the run a --budget"} {
+				if c.want != failed && strings.Contains(text, want) != (c.want == unjudged) {
+					t.Errorf("%q is missing or out of place in:\n%s", want, &screen)
+				}
+			}
+		})
 	}
 }
 

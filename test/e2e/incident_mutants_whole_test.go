@@ -5,6 +5,7 @@ package e2e
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/properties"
@@ -45,7 +46,8 @@ func TestEachIncidentCatchesItsMutant(t *testing.T) {
 	for _, pair := range incidentPairs(t) {
 		t.Run(pair.only, func(t *testing.T) {
 			turns.Take(t)
-			incident := harness.Options{Incidents: true, OnlyIncidents: []string{pair.only}}
+			// With this budget, a busy machine gets the whole backlog too.
+			incident := harness.Options{Incidents: true, OnlyIncidents: []string{pair.only}, Budget: time.Hour}
 			t.Run("twin", func(t *testing.T) { wantVerdictOfRun(t, pair.twin, incident, properties.Pass) })
 			t.Run("mutant", func(t *testing.T) {
 				causes := causesIn(wantVerdictOfRun(t, pair.mutant, incident, properties.Fail))

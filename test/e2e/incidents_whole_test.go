@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/builtin"
@@ -72,7 +73,8 @@ func wantIncidentsSurvived(t *testing.T, reference, broker string) {
 	blocksBehindPoison := slices.Contains([]string{"polling-in-order", "polling-transactions", "shop"}, reference)
 	hasBroker := broker != string(brokers.None)
 	b := findBuiltin(t, reference)
-	o := harness.Options{Incidents: true, IncidentsFrom: folderWith(t, incidentsFor(reference, broker)), Out: t.TempDir()}
+	// With this budget, a busy machine gets the whole backlogs too.
+	o := harness.Options{Incidents: true, IncidentsFrom: folderWith(t, incidentsFor(reference, broker)), Budget: time.Hour, Out: t.TempDir()}
 	result, err := openOwnSession(t, session.Options{Broker: broker, CanAddJobs: true}).Run(t.Context(), b.Target, o)
 	var text strings.Builder
 	if err != nil || report.Write(&text, result, false) != nil || result.Verdict != properties.Pass {

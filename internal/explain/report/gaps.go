@@ -15,6 +15,9 @@ type gap struct {
 	line string
 }
 
+// isForLackOfTime reports whether a larger --budget would close the gap.
+func (g gap) isForLackOfTime() bool { return g.reason == ReasonBudget || g.reason == ReasonBacklog }
+
 // gaps returns one gap for each reason for untried cells, and one for the runs that were not recorded.
 func (r Result) gaps() (list []gap) {
 	for _, n := range r.NotTried {

@@ -19,7 +19,8 @@ const (
 	VariantViolated VariantStatus = "violated"
 	// VariantUnknown means that the trial has no verdict, for example because a fault did not fire.
 	VariantUnknown VariantStatus = "unknown"
-	// VariantNotTried means that the run ended before the trial, or that the trial belongs to another shard.
+	// VariantNotTried means that the run ended before the trial, that the trial belongs to another shard, or that it has
+	// passed with a smaller backlog.
 	VariantNotTried VariantStatus = "not_tried"
 	// VariantWarning means that a property was violated, and that the manifest lacks the claim in [Variant.WarnsUnless].
 	VariantWarning VariantStatus = "warning"

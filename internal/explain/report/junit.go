@@ -208,7 +208,7 @@ func junitCasesForCoverage(r Result) []junitCase {
 	for _, g := range r.gaps() {
 		if g.reason != ReasonShard || r.Shard == nil {
 			missing = append(missing, g.line)
-			endedEarly = endedEarly && (g.reason == ReasonBudget || g.reason == ReasonStopped)
+			endedEarly = endedEarly && (g.isForLackOfTime() || g.reason == ReasonStopped)
 		}
 	}
 	switch {

@@ -32,6 +32,7 @@ const (
 	ReasonStopped     = "the run ended at its first violation"
 	ReasonShard       = "it belongs to another shard"
 	ReasonInterrupted = "the run was interrupted"
+	ReasonBacklog     = "the whole backlog would take too long, and a smaller one has passed"
 )
 
 // ReasonQuick is a reason why a violation is not shrunk.

@@ -7,19 +7,19 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// EndedByBudget reports whether a result is unknown only because the time limit of --budget ran out. In such a
-// result, at least one cell was exercised and every planned fault fired. Also, every trial had a verdict and every
-// claimed property passed.
+// EndedByBudget reports whether a result is unknown only because the time limit of --budget, or that of a backlog, ran out.
+// In such a result, at least one cell was exercised and every planned fault fired. Also, every trial had a verdict and
+// every claimed property passed.
 func EndedByBudget(r Result) bool {
 	if r.Verdict != properties.UnknownResult || len(r.Why) > 0 || r.Blame != "" || len(r.Unreached) > 0 {
 		return false
 	}
-	if r.Points.Exercised == 0 || len(r.gapLines(ReasonBudget)) == 0 {
+	if r.Points.Exercised == 0 || !slices.ContainsFunc(r.gaps(), gap.isForLackOfTime) {
 		return false
 	}
 	for _, g := range r.gaps() {
 		// In a merged result, the reason "another shard" means that no shard tried the cell.
-		if g.reason != ReasonBudget && (g.reason != ReasonShard || r.Shard == nil) {
+		if !g.isForLackOfTime() && (g.reason != ReasonShard || r.Shard == nil) {
 			return false
 		}
 	}
@@ -40,6 +40,9 @@ func PartialOKLine(r Result) string {
 			untried = append(untried, countWithNoun(n.Cells, "variant"))
 		} else if n.Cells > 0 {
 			untried = append(untried, n.String())
+		}
+		if n := cellsWithReason(r.NotTried, ReasonBacklog).Cells; n > 0 {
+			untried = append(untried, "the whole backlog of "+countWithNoun(n, "variant"))
 		}
 		if n := len(r.RunsNotRecorded); n > 0 {
 			untried = append(untried, countWithNoun(n, "fault-free run"))

@@ -76,6 +76,8 @@ func (r Result) nextStep() (advice, command string) {
 		return "Merge all shards of one run, each of them once.", ""
 	case endedBy(ReasonBudget):
 		return "Give it a larger --budget, or split it with --shard.", ""
+	case endedBy(ReasonBacklog):
+		return r.adviceOnBacklogs(), ""
 	case len(r.Unreached) > 0:
 		return "Run it again with --jobs 1. A fault cannot fire if its message comes only in some runs.", ""
 	case r.WhyNoIncidentWasJudged() != "":
@@ -84,4 +86,14 @@ func (r Result) nextStep() (advice, command string) {
 		return "Correct that, and merge all shards of one run, each of them once.", ""
 	}
 	return "If the reason names no fix, check the manifest step by step.", ShellCommand("doctor", r.Target)
+}
+
+// adviceOnBacklogs repeats the first note of each variant with a smaller backlog, which says how long the whole one takes.
+func (r Result) adviceOnBacklogs() (advice string) {
+	for _, v := range r.variants() {
+		if v.Reason == ReasonBacklog && len(v.Notes) > 0 {
+			advice += v.Name + ": " + v.Notes[0] + " "
+		}
+	}
+	return advice + "Give the run a --budget that is long enough, or accept smaller backlogs with --partial-ok."
 }

@@ -40,8 +40,9 @@ func PaceOf(h []history.Event) Pace {
 	return Pace{Orders: len(v.Calls), Took: v.Drain.At - v.Calls[0].At - skipped, Skipped: skipped}
 }
 
-func (p Pace) affords(orders int) bool {
-	return p.Took/time.Duration(max(1, p.Orders))*time.Duration(orders) <= longestBacklogTime
+// affords reports whether the orders fit into the usual time, or into a longer one that the user has granted.
+func (p Pace) affords(orders int, granted time.Duration) bool {
+	return p.Took/time.Duration(max(1, p.Orders))*time.Duration(orders) <= max(longestBacklogTime, granted)
 }
 
 // Backlog returns the number of orders in the case's steps bulk. Poison orders do not count, because nobody works them off.
@@ -59,17 +60,17 @@ func (c Case) Backlog() (orders int) {
 func isBacklog(step scenario.Step) bool { return step.Bulk != nil && !step.Bulk.Poison }
 
 // NextSample returns a fault-free scenario that measures the pace better, or false if the pace is known well enough for the case.
-func (c Case) NextSample(p Pace) (s scenario.Scenario, isNeeded bool) {
+func (c Case) NextSample(p Pace, granted time.Duration) (s scenario.Scenario, isNeeded bool) {
 	orders := max(minBacklog, p.Orders*sampleRatio)
-	isKnown := p.Orders > 0 && (p.affords(c.Backlog()) || p.Took >= minSampleTime)
+	isKnown := p.Orders > 0 && (p.affords(c.Backlog(), granted) || p.Took >= minSampleTime)
 	s = scenario.Scenario{Target: c.Scenario.Target, Workload: []scenario.Step{{Bulk: &scenario.Bulk{Orders: orders}}}}
 	return s, !isKnown && orders < c.Backlog()
 }
 
 // Sized returns the scenario with a backlog that the target can work off. The note is for the report, and empty if nothing has changed.
-func (c Case) Sized(p Pace) (_ scenario.Scenario, note string) {
+func (c Case) Sized(p Pace, granted time.Duration) (_ scenario.Scenario, note string) {
 	written := c.Backlog()
-	if written <= p.Orders || p.affords(written) {
+	if written <= p.Orders || p.affords(written, granted) {
 		return c.Scenario, ""
 	}
 	// The clock skips less while the harness reads large ledgers, so only the sample's own size can count on that.
@@ -87,8 +88,8 @@ func (c Case) Sized(p Pace) (_ scenario.Scenario, note string) {
 	if slices.ContainsFunc(c.Scenario.AllFaults(), needsMore) || sized.Scenario.Validate() != nil { // a step may name one of the orders
 		return c.Scenario, ""
 	}
-	return sized.Scenario, fmt.Sprintf("The backlog was made smaller, from %d orders to %d, because the target takes %v for each. A bug that needs more orders was not tested.",
-		written, sized.Backlog(), perOrder.Round(time.Millisecond))
+	return sized.Scenario, fmt.Sprintf("The backlog was made smaller, from %d orders to %d, because the target takes %v for each. All of them need about %.0f minutes.",
+		written, sized.Backlog(), perOrder.Round(time.Millisecond), (perOrder * time.Duration(written)).Minutes())
 }
 
 func scaleBacklog(steps []scenario.Step, part, whole int) []scenario.Step {

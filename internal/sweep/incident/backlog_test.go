@@ -17,22 +17,24 @@ func caseWith(bulk scenario.Bulk) Case {
 
 func TestABacklogIsSizedByThePace(t *testing.T) {
 	for name, c := range map[string]struct {
-		once, each, skipped time.Duration
-		samples             []int
-		want                int
+		once, each, skipped, granted time.Duration
+		samples                      []int
+		want                         int
 	}{
-		"a fast target":             {0, time.Millisecond, time.Second, []int{10}, 5000},
-		"a slow poll":               {8 * time.Second, time.Millisecond, 0, []int{10, 100, 1000}, 5000},
-		"jobs of two seconds":       {0, 2 * time.Second, 0, []int{10}, 60},
-		"jobs that the clock skips": {0, 200 * time.Millisecond, 800 * time.Millisecond, []int{10, 100}, 120},
-		"jobs of a minute":          {0, time.Minute, 0, []int{10}, 10},
+		"a fast target":              {0, time.Millisecond, time.Second, 0, []int{10}, 5000},
+		"a slow poll":                {8 * time.Second, time.Millisecond, 0, 0, []int{10, 100, 1000}, 5000},
+		"jobs of two seconds":        {0, 2 * time.Second, 0, 0, []int{10}, 60},
+		"jobs that the clock skips":  {0, 200 * time.Millisecond, 800 * time.Millisecond, 0, []int{10, 100}, 120},
+		"slow jobs with enough time": {0, 2 * time.Second, 0, 3 * time.Hour, []int{10}, 5000},
+		"slow jobs with too little":  {0, 2 * time.Second, 0, 2 * time.Hour, []int{10}, 60},
+		"jobs of a minute":           {0, time.Minute, 0, 0, []int{10}, 10},
 	} {
 		story, pace, samples := caseWith(scenario.Bulk{Orders: 5000, Customers: 100}), Pace{}, []int(nil)
-		for s, isNeeded := story.NextSample(pace); isNeeded; s, isNeeded = story.NextSample(pace) {
+		for s, isNeeded := story.NextSample(pace, c.granted); isNeeded; s, isNeeded = story.NextSample(pace, c.granted) {
 			n := s.Workload[0].Bulk.Orders
 			pace, samples = Pace{n, c.once + time.Duration(n)*c.each, time.Duration(n) * c.skipped}, append(samples, n)
 		}
-		sized, note := story.Sized(pace)
+		sized, note := story.Sized(pace, c.granted)
 		if got := (Case{Scenario: sized}).Backlog(); got != c.want || !slices.Equal(samples, c.samples) {
 			t.Errorf("%s: %d orders after the samples %v, want %d after %v", name, got, samples, c.want, c.samples)
 		}
@@ -47,12 +49,12 @@ func TestAStoryKeepsTheOrdersThatItNeeds(t *testing.T) {
 	late.Scenario.Faults = []faults.Fault{{Do: faults.Kill, At: &faults.Point{Link: faults.Relay.Instance(0).To(faults.Broker), Label: "publish", N: 3000, Moment: faults.Before}}}
 	slow := Pace{Orders: 10, Took: 20 * time.Second}
 	for _, c := range []Case{late, caseWith(scenario.Bulk{Orders: 5000, Poison: true})} {
-		if _, note := c.Sized(slow); note != "" {
+		if _, note := c.Sized(slow, 0); note != "" {
 			t.Error(note)
 		}
 	}
 	late.Scenario.Faults[0].At.N = 3
-	if _, note := late.Sized(slow); note == "" {
+	if _, note := late.Sized(slow, 0); note == "" {
 		t.Error("an early fault keeps the whole backlog")
 	}
 }

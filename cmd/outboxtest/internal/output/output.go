@@ -40,7 +40,7 @@ func (f *Flags) AddReportFlags(cmd *cobra.Command) {
 func (f *Flags) AddCIFlags(cmd *cobra.Command) {
 	f.AddReportFlags(cmd)
 	f.KnownFailures.addFlags(cmd)
-	cmd.Flags().BoolVar(&f.allowPartialRun, "partial-ok", false, "exit with 0 if no violation was found and all that is untried did not fit into --budget; any other unknown still exits with 2")
+	cmd.Flags().BoolVar(&f.allowPartialRun, "partial-ok", false, "exit with 0 if no violation was found and all that is untried was left out for lack of time, as by --budget; any other unknown still exits with 2")
 }
 
 // Stream is standard output or standard error.
