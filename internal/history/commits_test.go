@@ -106,3 +106,26 @@ func TestARequestWithSeveralStatementsKeepsItsCommit(t *testing.T) {
 		}
 	}
 }
+
+// Both requests are open at both commits, and only the relay's statement names a table.
+func TestTheCommitOfAProcedureLeavesTheRelayItsRequest(t *testing.T) {
+	const consumer, relay = "consumer.0/postgres", "relay.0/postgres"
+	labelByLink, linkByTable := map[string]string{consumer: "call project()", relay: "update outbox"}, map[string]string{"totals": consumer, "outbox": relay}
+	for _, links := range [][]string{{consumer, relay}, {relay, consumer}} {
+		var h []Event
+		for _, w := range []Wire{{What: WireRequest, Exchange: 1}, {What: WireReply, Exchange: 1, Ended: EndedCommit}} {
+			for i, link := range links {
+				w.Link, w.Conn, w.Label = link, i+1, labelByLink[link]
+				h = append(h, Event{Seq: len(h) + 1, At: time.Duration(10 * len(h)), Kind: KindWire, Wire: new(w)})
+			}
+		}
+		for _, tables := range [][]string{{"totals", "outbox"}, {"outbox", "totals"}} {
+			commits := []Commit{{At: 12, Others: []Changed{{Table: tables[0], Kind: ChangeUpdate}}}, {At: 15, Others: []Changed{{Table: tables[1], Kind: ChangeUpdate}}}}
+			for i, tx := range NewView(h).MatchCommitsToExchanges(commits) {
+				if got := tx.CommittedBy.LinkName; got != linkByTable[tables[i]] {
+					t.Errorf("of the requests %v and the commits %v, the one in %s went to %s", links, tables, tables[i], got)
+				}
+			}
+		}
+	}
+}

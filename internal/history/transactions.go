@@ -27,6 +27,7 @@ type Transaction struct {
 //   - The first commit that names an order comes from the app.
 //   - An exchange whose answer reports a commit is preferred, but only for one commit.
 //   - Such an exchange is also preferred if its connection sent statements for the commit's changes.
+//   - An exchange that is the only such one for another commit is passed over.
 //   - Among the commits of one program, the first answer is preferred.
 //   - A request that is usually in flight during a commit is preferred to a poll, which is in flight only by chance.
 //   - Among pipelined requests, the last request is preferred.
@@ -73,6 +74,7 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 		}
 	}
 	keepSameDatabase(commits, inFlight)
+	isNeeded := findOnlyExplanations(commits, inFlight, sentLabels)
 	knownOrders, usedRequests, noExchange := map[string]bool{}, map[*Event]bool{}, &Exchange{}
 	for i, c := range commits {
 		hasNewOrder := false
@@ -94,6 +96,8 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 			return mayCommit && c.mayComeFrom(sentLabels[x.Conn])
 		})
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return hasNewOrder && x.ArrivedFrom(faults.App) })
+		// No statement shows what a function writes. Its commit must not take the request that a later commit needs.
+		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.reportsCommit() && !usedRequests[x.Request] && !isNeeded[x] })
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.reportsCommit() && !usedRequests[x.Request] })
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.Answer != nil })
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.reportsCommit() && c.mayComeFrom(sentLabels[x.Conn]) })
@@ -108,6 +112,17 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 		list, usedRequests[t.CommittedBy.Request] = append(list, t), true
 	}
 	return list
+}
+
+// findOnlyExplanations returns each request that is the only one whose statements fit a commit.
+func findOnlyExplanations(commits []Commit, inFlight [][]*Exchange, labelsByConn map[int]map[string]bool) map[*Exchange]bool {
+	found := map[*Exchange]bool{}
+	for i, c := range commits {
+		if fitting := lists.Keep(inFlight[i], func(x *Exchange) bool { return x.reportsCommit() && c.mayComeFrom(labelsByConn[x.Conn]) }); len(fitting) == 1 {
+			found[fitting[0]] = true
+		}
+	}
+	return found
 }
 
 func programsBeside(chosen *Exchange, exchanges []*Exchange) (programs []faults.Role) {
