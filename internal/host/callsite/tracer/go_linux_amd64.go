@@ -50,10 +50,11 @@ func openGo(pid int) program {
 		return nil
 	}
 	release, _, _ := strings.Cut(info.GoVersion, " ")
-	if version.Compare(release, oldestGo) < 0 || version.Compare(version.Lang(release), newestGo) > 0 {
+	language := version.Lang(release)
+	if version.Compare(language, oldestGo) < 0 || version.Compare(language, newestGo) > 0 {
 		return nil
 	}
-	p := &goProgram{module: info.Main.Path, table: openGoTable(executable)}
+	p := &goProgram{module: info.Main.Path, table: openGoTable(executable, language)}
 	if p.table == nil {
 		return nil
 	}

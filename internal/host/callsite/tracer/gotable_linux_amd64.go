@@ -5,6 +5,7 @@ import (
 	"debug/elf"
 	"debug/gosym"
 	"encoding/binary"
+	"go/version"
 	"iter"
 	"sort"
 
@@ -12,16 +13,24 @@ import (
 )
 
 // The offsets below are those of the runtime's types in these releases.
-const oldestGo, newestGo = "go1.20", "go1.26"
+const oldestGo, newestGo = "go1.20", "go1.27"
 
 const (
-	headerValuesOffset, headerFunctionsOffset = 56, 64                       // in pcHeader
-	moduleText, moduleFunctionData            = 22 * wordSize, 40 * wordSize // in moduledata
-	funcStackSizes, funcTableCount            = 16, 28                       // in _func
+	headerValuesOffset, headerFunctionsOffset = 56, 64        // in pcHeader
+	moduleText                                = 22 * wordSize // in moduledata
+	funcStackSizes, funcTableCount            = 16, 28        // in _func
 	funcTables                                = 44
 	inlineIndexTable, inlineTreeData          = 2, 3 // PCDATA_InlTreeIndex and FUNCDATA_InlTree
 	inlinedCallSize, inlinedCallParent        = 16, 8
 )
+
+// moduleFunctionData returns the offset of gofunc in moduledata. Go 1.27 put three more words before it.
+func moduleFunctionData(language string) uint64 {
+	if version.Compare(language, "go1.27") < 0 {
+		return 40 * wordSize
+	}
+	return 43 * wordSize
+}
 
 // goTable reads the tables that even a stripped binary has. Package gosym does not know inlined calls, so it would miss the
 // user's line wherever a library's small method is inlined into it.
@@ -32,7 +41,7 @@ type goTable struct {
 }
 
 // openGoTable returns nil for a position-independent executable, and for one that it cannot read.
-func openGoTable(path string) *goTable {
+func openGoTable(path, language string) *goTable {
 	file, err := elf.Open(path)
 	if err != nil {
 		return nil
@@ -48,7 +57,7 @@ func openGoTable(path string) *goTable {
 		return nil
 	}
 	return &goTable{
-		symbols: symbols, functionData: dataFrom(file, number(module, moduleFunctionData, wordSize)),
+		symbols: symbols, functionData: dataFrom(file, number(module, moduleFunctionData(language), wordSize)),
 		functions: from(table, number(table, headerFunctionsOffset, wordSize)), values: from(table, number(table, headerValuesOffset, wordSize)),
 	}
 }
