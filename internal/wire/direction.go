@@ -26,7 +26,9 @@ type connDirection struct {
 	cannotDecodeDiscardedBytes bool          // discardBuffer can no longer decode the bytes that it drops
 	discardedShutdownNotice    []byte        // the frame with the server's notice, if discardBuffer has dropped one
 
-	currentWrite pendingWrite // the bytes to forward now; only the forwarding goroutine uses this field
+	// Only the forwarding goroutine uses these fields.
+	currentWrite   pendingWrite // the bytes to forward now
+	isOutputClosed bool         // Toxiproxy has been told to close the receiver's socket
 }
 
 // queuedFrame is a frame that has been decoded but not yet forwarded.

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -268,6 +269,36 @@ func TestLinger(t *testing.T) {
 	if got := s.closed(); slices.Contains(got, "insert") {
 		t.Errorf("the server got %q", got)
 	}
+}
+
+// The proxy has closed the client's side, and still observes every reply of the server.
+func TestEveryLateReplyToAKilledClientIsObserved(t *testing.T) {
+	const updates = 20
+	s := serve(t)
+	tr := newTrial(t, faults.Fault{
+		Do: faults.Kill, At: point(t, `relay.0/postgres "insert" #1 before`),
+		Then: faults.Then{Restart: faults.BackendsLinger},
+	})
+	c := dial(t, tr.link(relay0, s))
+	for range updates {
+		c.send("update|silent")
+	}
+	s.until("the updates", func() bool { return len(s.got) == updates })
+	c.send("insert")
+	tr.wait()
+	c.c.Close()
+	tr.left(relay0)
+	tr.CloseKilledInstanceConns(relay0.Instance, true)
+	for n := 1; n <= updates; n++ {
+		s.change(func() {
+			if _, err := s.all[0].Write(pack("+")); err != nil {
+				t.Error(err)
+			}
+		})
+		line := fmt.Sprint("relay.0/postgres 1 dropped update #", n)
+		tr.until(line, func() bool { return slices.Contains(tr.lines(), line) })
+	}
+	tr.CloseLingeringConns(relay0.Instance)
 }
 
 // TestClock fires each fault at a time.

@@ -134,13 +134,25 @@ func (h *connDirection) runForwardingLoop(stub *toxics.ToxicStub) {
 			d.reuseInputChunk(arrived)
 		}
 		if d.closeAfterWrite && d.nextChunk() == nil {
-			stub.Close()
+			h.closeOutput(stub)
 		}
-		if in == nil && stub.Closed() {
+		if in == nil && h.isOutputClosed {
+			stub.Close()
 			h.conn.markForwarderFinished()
 			return
 		}
 	}
+}
+
+// closeOutput makes Toxiproxy close the receiver's socket. The stub stays open until the sender has closed its side too, because
+// Toxiproxy drops chunks on their way to a closed stub, and what the sender still says has to be observed.
+func (h *connDirection) closeOutput(stub *toxics.ToxicStub) {
+	if h.isOutputClosed {
+		return
+	}
+	h.isOutputClosed = true
+	close(stub.Output)
+	stub.Output = make(chan *stream.StreamChunk) // stub.Close closes the output once more
 }
 
 // tryWrite writes the chunk if the writer is ready, and returns false if there is no chunk or the writer is busy.
