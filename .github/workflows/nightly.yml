@@ -100,7 +100,7 @@ jobs:
     runs-on: ubuntu-24.04
     # Debian 12: the findings in Perl, PHP and Ruby are of its versions.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # An ordinary container forbids the namespaces and mounts of isolate. Ubuntu does not restrict them for root in a privileged one.
       options: --init ${{ contains(fromJSON(needs.third-party-names.outputs.isolated), matrix.name) && '--privileged' || '' }}
     timeout-minutes: 240
@@ -113,7 +113,7 @@ jobs:
           go-version-file: go.mod
       - uses: actions/setup-node@v5.0.0
         with:
-          node-version: "22"
+          node-version: "26"
       # The checkout is another user's, and go build asks git for the version.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Install the servers, Java, Python, and what the target's check-packages names
@@ -142,10 +142,10 @@ jobs:
       - uses: actions/setup-java@v5.0.0
         with:
           distribution: temurin
-          java-version: "17"
+          java-version: "25"
       - uses: actions/setup-node@v5.0.0
         with:
-          node-version: "20"
+          node-version: "26"
       - run: make clients
 
   fuzz:

@@ -30,7 +30,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6.0.0
         with:
-          go-version: "1.26" # go.mod names the oldest version that works, which lacks the security fixes
+          go-version: "1.27" # go.mod names the oldest version that works, which lacks the security fixes
           check-latest: true
       - run: sudo apt-get update && sudo apt-get install -y gcc-aarch64-linux-gnu
       # It also tests the archive and the image. Nothing is published unless both find a lost event.

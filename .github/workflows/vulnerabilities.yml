@@ -17,6 +17,6 @@ jobs:
       - uses: actions/checkout@v5.0.0
       - uses: actions/setup-go@v6.0.0
         with:
-          go-version: "1.26" # the standard library that release.yml links
+          go-version: "1.27" # the standard library that release.yml links
           check-latest: true
       - run: make vulnerabilities

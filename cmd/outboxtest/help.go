@@ -70,7 +70,7 @@ func describeFlagGroups(cmd *cobra.Command) (paragraphs []string) {
 		var set pflag.FlagSet // the zero set does not sort its flags
 		for _, name := range group.names {
 			if flag := cmd.Flags().Lookup(name); flag != nil && !isShown[name] {
-				set.AddFlag(flag)
+				set.AddFlag(withoutValueHint(*flag))
 				isShown[name] = true
 			}
 		}
@@ -79,6 +79,14 @@ func describeFlagGroups(cmd *cobra.Command) (paragraphs []string) {
 		}
 	}
 	return paragraphs
+}
+
+// withoutValueHint keeps pflag from printing [=true|false] after a switch, which would widen the column of every flag.
+func withoutValueHint(flag pflag.Flag) *pflag.Flag {
+	if flag.Value.Type() == "bool" {
+		flag.Value = struct{ pflag.Value }{flag.Value} // this hides IsBoolFlag
+	}
+	return &flag
 }
 
 // printCommandHelp puts the usual flags and the examples on the first screen, before the long description.

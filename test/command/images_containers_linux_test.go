@@ -25,7 +25,7 @@ const (
 )
 
 func pythonImage() string {
-	return cmp.Or(os.Getenv("OUTBOXTEST_TEST_PYTHON_IMAGE"), "python:3.12-slim")
+	return cmp.Or(os.Getenv("OUTBOXTEST_TEST_PYTHON_IMAGE"), "python:3.15-slim")
 }
 
 func pgvectorImage() string {

@@ -10,6 +10,7 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -18,7 +19,7 @@ import (
 // readMetric applies a rule to a page in Prometheus's text format or in OpenMetrics. The rule holds if any of its series
 // crosses the threshold.
 func readMetric(a manifest.Alarm, page string, now time.Time) history.AlarmResult {
-	var parser expfmt.TextParser
+	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(strings.NewReader(asTextFormat(page) + "\n"))
 	if err != nil {
 		return history.AlarmResult{State: history.AlarmFailed, Value: a.Path + " is not in Prometheus's text format: " + err.Error()}
