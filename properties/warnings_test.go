@@ -193,7 +193,7 @@ func TestEndlessCopiesFailWhateverTheirIDs(t *testing.T) {
 	for content, want := range map[string]string{"": "again and again under new ids", "other": ""} {
 		b := begin("o1").place("o1").relay("o1").apply("o1")
 		b.reading(Ledger{Name: LedgerLog, Log: b.log})
-		for _, id := range strings.Fields("a b c d e") {
+		for id := range strings.FieldsSeq("a b c d e") {
 			b.next(broker, "publish", Wire{What: WireRequest, Order: "o1", EventID: id}, reply)
 			b.log = append(b.log, Message{Position: uint64(len(b.log) + 1), Order: "o1", EventID: id, Content: content})
 		}

@@ -66,7 +66,7 @@ func TestNumbers(t *testing.T) {
 			conns := map[byte]*numbering{}
 			open := map[byte]*exchange{}
 			var got []string
-			for _, step := range strings.Fields(test.script) {
+			for step := range strings.FieldsSeq(test.script) {
 				who, text := step[0], step[2:]
 				c := conns[who]
 				if c == nil {

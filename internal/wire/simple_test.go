@@ -122,24 +122,20 @@ func serve(t *testing.T) *server {
 		t.Fatal(err)
 	}
 	s := &server{t: t, listener: l, news: make(chan struct{})}
-	s.done.Add(1)
-	go func() {
-		defer s.done.Done()
+	s.done.Go(func() {
 		for {
 			c, err := l.Accept()
 			if err != nil {
 				return
 			}
 			s.change(func() { s.open++; s.all = append(s.all, c) })
-			s.done.Add(1)
-			go func() {
-				defer s.done.Done()
+			s.done.Go(func() {
 				defer c.Close()
 				s.talk(c)
 				s.change(func() { s.open-- })
-			}()
+			})
 		}
-	}()
+	})
 	t.Cleanup(func() {
 		l.Close()
 		s.mu.Lock()

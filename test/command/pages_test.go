@@ -19,8 +19,8 @@ var shownCommand = regexp.MustCompile("(?m)^ *(?:[-$] |\\./)?((?:outboxtest (?:r
 func TestTheCommandsOfThePagesParse(t *testing.T) {
 	forEachPage(t, func(t *testing.T, lines []string) {
 		for _, line := range lines {
-			if strings.HasPrefix(line, "make ") {
-				inShell(t, "../..", "make -n "+strings.TrimPrefix(line, "make "), statusPass)
+			if goal, ok := strings.CutPrefix(line, "make "); ok {
+				inShell(t, "../..", "make -n "+goal, statusPass)
 			} else {
 				parses(t, line)
 			}

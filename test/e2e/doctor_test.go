@@ -161,9 +161,7 @@ func cloneTarget(target targets.Target) targets.Target {
 		target.Consumer = new(*target.Consumer)
 	}
 	roles := map[string]targets.RoleFunc{}
-	for name, run := range target.Go {
-		roles[name] = run
-	}
+	maps.Copy(roles, target.Go)
 	target.Go, target.Operations = roles, maps.Clone(target.Operations)
 	target.SchemaSQL = slices.Clone(target.SchemaSQL)
 	return target

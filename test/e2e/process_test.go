@@ -30,8 +30,7 @@ func wantPass(t *testing.T, s *harness.Session, target targets.Target, text stri
 // wantTargetError checks that err is a TargetError that contains each of the words.
 func wantTargetError(t *testing.T, err error, words ...string) {
 	t.Helper()
-	var wrong *trial.TargetError
-	if !errors.As(err, &wrong) {
+	if _, ok := errors.AsType[*trial.TargetError](err); !ok {
 		t.Fatalf("got %v", err)
 	}
 	for _, word := range words {

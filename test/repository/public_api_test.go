@@ -109,24 +109,24 @@ func namedBy(object types.Object) (list []*types.TypeName) {
 			if t.Obj().Pkg() != nil {
 				list = append(list, t.Obj())
 			}
-			for i := range t.TypeArgs().Len() {
-				meet(t.TypeArgs().At(i))
+			for argument := range t.TypeArgs().Types() {
+				meet(argument)
 			}
 		case *types.Signature:
 			for _, tuple := range []*types.Tuple{t.Params(), t.Results()} {
-				for i := range tuple.Len() {
-					meet(tuple.At(i).Type())
+				for v := range tuple.Variables() {
+					meet(v.Type())
 				}
 			}
 		case *types.Struct:
-			for i := range t.NumFields() {
-				if t.Field(i).Exported() {
-					meet(t.Field(i).Type())
+			for field := range t.Fields() {
+				if field.Exported() {
+					meet(field.Type())
 				}
 			}
 		case *types.Interface:
-			for i := range t.NumMethods() {
-				meet(t.Method(i).Type())
+			for method := range t.Methods() {
+				meet(method.Type())
 			}
 		case *types.Map:
 			meet(t.Key())
@@ -138,8 +138,8 @@ func namedBy(object types.Object) (list []*types.TypeName) {
 	meet(object.Type())
 	if named, ok := types.Unalias(object.Type()).(*types.Named); ok {
 		meet(named.Underlying())
-		for i := range named.NumMethods() {
-			if m := named.Method(i); m.Exported() {
+		for m := range named.Methods() {
+			if m.Exported() {
 				meet(m.Type())
 			}
 		}

@@ -32,8 +32,7 @@ func collect(typ reflect.Type, keys map[string]bool) {
 	case reflect.Pointer, reflect.Slice:
 		collect(typ.Elem(), keys)
 	case reflect.Struct:
-		for i := range typ.NumField() {
-			field := typ.Field(i)
+		for field := range typ.Fields() {
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 			if name == "-" {
 				continue

@@ -100,7 +100,7 @@ func fieldsOf(r manifest.Request) []fieldrule.Field {
 	}
 	fields := fieldrule.List(m)
 	_, query, _ := strings.Cut(r.HTTP, "?")
-	for _, pair := range strings.Split(query+"&"+r.Body, "&") {
+	for pair := range strings.SplitSeq(query+"&"+r.Body, "&") {
 		if name, value, _ := strings.Cut(pair, "="); formNamePattern.MatchString(name) && value != "" {
 			plain, _ := url.QueryUnescape(value) // a broken escape only keeps the value from being found in a row
 			fields = append(fields, fieldrule.Field{Rule: "body:$." + name, Name: name, Value: plain})

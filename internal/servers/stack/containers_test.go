@@ -28,7 +28,7 @@ func TestContainerServers(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	for _, image := range strings.Fields(cmp.Or(os.Getenv("OUTBOXTEST_TEST_POSTGRES_IMAGES"), "postgres:14 postgres:17")) {
+	for image := range strings.FieldsSeq(cmp.Or(os.Getenv("OUTBOXTEST_TEST_POSTGRES_IMAGES"), "postgres:14 postgres:17")) {
 		t.Run(image, func(t *testing.T) {
 			s := startStack(t, Options{
 				DatabaseSource: Container, DatabaseImage: image, DatabaseSettings: map[string]string{"work_mem": "7MB"},

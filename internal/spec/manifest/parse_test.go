@@ -231,8 +231,7 @@ target go: there is a Go function for "janitor", which is not a role; known: app
 	if got := sortedLines(err.Error()); got != sortedLines(want) {
 		t.Errorf("got:\n%s\nwant:\n%s", got, sortedLines(want))
 	}
-	var problems Problems
-	if !errors.As(err, &problems) {
+	if _, ok := errors.AsType[Problems](err); !ok {
 		t.Errorf("the error is a %T", err)
 	}
 }

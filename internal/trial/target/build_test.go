@@ -55,8 +55,7 @@ func TestABuildThatFails(t *testing.T) {
 			target := targets.Target{Dir: dir}
 			target.Build = []targets.Command{{Run: []string{"true"}}, {Run: c.run}, {Run: sh("touch after")}}
 			err := Build(t.Context(), target, nil, t.TempDir(), nil)
-			var wrong *TargetError
-			if !errors.As(err, &wrong) {
+			if _, ok := errors.AsType[*TargetError](err); !ok {
 				t.Fatalf("got %v", err)
 			}
 			for _, word := range c.want {

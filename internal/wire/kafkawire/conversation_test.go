@@ -16,7 +16,7 @@ var orderID = [16]byte{1, 2, 3}
 func metadata(host string, port int32) *kmsg.MetadataResponse {
 	return &kmsg.MetadataResponse{
 		Brokers: []kmsg.MetadataResponseBroker{{NodeID: 1, Host: host, Port: port}},
-		Topics:  []kmsg.MetadataResponseTopic{{Topic: kmsg.StringPtr("orders"), TopicID: orderID}},
+		Topics:  []kmsg.MetadataResponseTopic{{Topic: new("orders"), TopicID: orderID}},
 	}
 }
 
@@ -56,7 +56,7 @@ func TestConversation(t *testing.T) {
 	two := batch(0, 0, record("c1", "a"), kmsg.Record{Value: []byte("b")})
 	inTransaction := func() *kmsg.ProduceRequest {
 		r := produce(-1, two)
-		r.TransactionID = kmsg.StringPtr("relay")
+		r.TransactionID = new("relay")
 		return r
 	}
 	for _, c := range []struct {

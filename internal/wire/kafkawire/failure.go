@@ -27,8 +27,8 @@ func firstErrorCode(v reflect.Value) int16 {
 		if own := v.FieldByName("ErrorCode"); own.IsValid() && own.Kind() == reflect.Int16 && own.Int() != 0 {
 			return int16(own.Int())
 		}
-		for i := range v.NumField() {
-			if code := firstErrorCode(v.Field(i)); code != 0 {
+		for _, field := range v.Fields() {
+			if code := firstErrorCode(field); code != 0 {
 				return code
 			}
 		}

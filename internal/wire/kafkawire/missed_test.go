@@ -8,7 +8,7 @@ import (
 )
 
 func TestATopicThatIsNotThereYet(t *testing.T) {
-	unknown := answer(0, 12, &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{{Topic: kmsg.StringPtr("again"), ErrorCode: 3}}})
+	unknown := answer(0, 12, &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{{Topic: new("again"), ErrorCode: 3}}})
 	look := ask(0, 12, &kmsg.MetadataRequest{})
 	for who, transcript := range map[string][]said{
 		"a consumer":       {look, unknown},

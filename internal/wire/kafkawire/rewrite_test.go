@@ -66,8 +66,8 @@ func addresses(v reflect.Value, do func(host, port reflect.Value)) {
 		if host, port := v.FieldByName("Host"), v.FieldByName("Port"); host.IsValid() && port.IsValid() {
 			do(host, port)
 		}
-		for i := range v.NumField() {
-			addresses(v.Field(i), do)
+		for _, field := range v.Fields() {
+			addresses(field, do)
 		}
 	}
 }

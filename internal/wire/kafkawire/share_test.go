@@ -11,7 +11,7 @@ import (
 
 // Only acquired records are delivered, and an acknowledgement names its delivery in either kind of request.
 func TestShareGroup(t *testing.T) {
-	group, topic := kmsg.StringPtr("kitchen"), [16]byte{1}
+	group, topic := new("kitchen"), [16]byte{1}
 	acknowledge := func(offset int64, how int8) kmsg.Request {
 		return &kmsg.ShareAcknowledgeRequest{GroupID: group, Topics: []kmsg.ShareAcknowledgeRequestTopic{{TopicID: topic, Partitions: []kmsg.ShareAcknowledgeRequestTopicPartition{{
 			AcknowledgementBatches: []kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch{{FirstOffset: offset, LastOffset: offset, AcknowledgeTypes: []int8{how}}},

@@ -24,7 +24,7 @@ func TestContainerPostgres(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	for _, image := range strings.Fields(cmp.Or(os.Getenv("OUTBOXTEST_TEST_POSTGRES_IMAGES"), "postgres:14 postgres:17")) {
+	for image := range strings.FieldsSeq(cmp.Or(os.Getenv("OUTBOXTEST_TEST_POSTGRES_IMAGES"), "postgres:14 postgres:17")) {
 		t.Run(image, func(t *testing.T) {
 			o := serverOptions(t)
 			o.URLOrStartMethod, o.Image = server.Container, image

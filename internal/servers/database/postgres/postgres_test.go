@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -180,12 +181,7 @@ func testTemplateAnew(t *testing.T, p *Server) {
 		}
 	}
 	eventually(t, "the template before to be gone", func() bool {
-		for _, name := range listDatabases(t, p) {
-			if name == before {
-				return false
-			}
-		}
-		return true
+		return !slices.Contains(listDatabases(t, p), before)
 	})
 }
 

@@ -102,7 +102,7 @@ func testNewerGroup(t *testing.T, k *Kafka, kind groupKind) {
 		}
 		fromStart := &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 			ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: "kitchen",
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "share.auto.offset.reset", Value: kmsg.StringPtr("earliest")}},
+			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "share.auto.offset.reset", Value: new("earliest")}},
 		}}}
 		if _, err := fromStart.RequestWith(t.Context(), k.client.Load()); err != nil {
 			t.Fatal(err)
@@ -163,7 +163,7 @@ func testStreamsGroup(t *testing.T, k *Kafka) {
 	s, proxy := freshStream(t, k), newWatchedProxy(t, k)
 	publish(t, connect(t, k.Addr()), &kgo.Record{Topic: s.Topic()})
 	join := kmsg.NewPtrStreamsGroupHeartbeatRequest()
-	join.Group, join.MemberID, join.ProcessID, join.RebalanceTimeoutMillis = "kitchen", "member", kmsg.StringPtr("process"), 300_000
+	join.Group, join.MemberID, join.ProcessID, join.RebalanceTimeoutMillis = "kitchen", "member", new("process"), 300_000
 	join.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{{SubtopologyID: "0", SourceTopics: []string{s.Topic()}}}}
 	join.ActiveTasks, join.StandbyTasks, join.WarmupTasks = []kmsg.TaskIDs{}, []kmsg.TaskIDs{}, []kmsg.TaskIDs{}
 	joined, err := join.RequestWith(t.Context(), soleBroker(connect(t, proxy.addr)))

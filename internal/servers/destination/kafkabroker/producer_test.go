@@ -68,7 +68,7 @@ func testSequences(t *testing.T, k *Kafka) {
 	addr, stored := tap(t, k, "publish", func(e frame.Event) string { return e.StoredMessageID })
 	c := connect(t, addr)
 	ask := kmsg.NewPtrMetadataRequest()
-	ask.Topics = []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr(s.Topic())}}
+	ask.Topics = []kmsg.MetadataRequestTopic{{Topic: new(s.Topic())}}
 	description, err := ask.RequestWith(t.Context(), c)
 	if err != nil {
 		t.Fatal(err)

@@ -195,7 +195,7 @@ func rewriteURLQueryForHarnessServer(query string) string {
 // isAddressListOfThisServer reports whether the value is a list of host:port pairs in which every host is this server. The
 // ports are not compared, because a compose file can give Kafka any ports.
 func (s composeServer) isAddressListOfThisServer(value string) bool {
-	for _, one := range strings.Split(value, ",") {
+	for one := range strings.SplitSeq(value, ",") {
 		host, port, ok := strings.Cut(strings.TrimSpace(one), ":")
 		if !ok || port == "" || strings.Trim(port, "0123456789") != "" || !slices.Contains(s.hostNames, host) {
 			return false
