@@ -114,13 +114,17 @@ jobs:
       - uses: actions/setup-node@v5.0.0
         with:
           node-version: "26"
+      - uses: actions/setup-java@v5.0.0
+        with:
+          distribution: temurin
+          java-version: "25"
       # The checkout is another user's, and go build asks git for the version.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - name: Install the servers, Java, Python, and what the target's check-packages names
+      - name: Install the servers, Maven, Python, and what the target's check-packages names
         run: |
           apt-get update -q
           find "targets/thirdparty/$NAME" -name check-packages -exec sed -n "s/.*apt-get install \(.*\)'.*/\1/p" {} + |
-            DEBIAN_FRONTEND=noninteractive xargs apt-get install -q -y postgresql mariadb-server rabbitmq-server default-jdk-headless maven python3-venv
+            DEBIAN_FRONTEND=noninteractive xargs apt-get install -q -y postgresql mariadb-server rabbitmq-server maven python3-venv
       # Before the sweep, which rewrites scenarios in found/.
       - run: make findings NAME="$NAME" ONCE=1
         timeout-minutes: 60
