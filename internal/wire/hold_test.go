@@ -286,7 +286,7 @@ func TestEveryLateReplyToAKilledClientIsObserved(t *testing.T) {
 	s.until("the updates", func() bool { return len(s.got) == updates })
 	c.send("insert")
 	tr.wait()
-	c.c.Close()
+	_ = c.c.Close()
 	tr.left(relay0)
 	tr.CloseKilledInstanceConns(relay0.Instance, true)
 	for n := 1; n <= updates; n++ {
