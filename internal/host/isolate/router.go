@@ -35,10 +35,10 @@ type Routes struct {
 	Broker       Protocol
 	Services     []Service
 	Destinations []Destination
-	// DialApp is nil unless the program may call the app. Connections to AppPort on any host then lead there, unless they
-	// speak the protocol of one of the proxies.
-	DialApp func(context.Context) (net.Conn, error)
-	AppPort int
+	// AppPorts is empty unless the program may call the app. Connections to these ports on any host lead there, unless they
+	// speak the protocol of one of the proxies. They need DialApp or DialAll.
+	AppPorts []int
+	DialApp  func(context.Context) (net.Conn, error)
 	// HandOver takes a connection that leads to [LedToDatabase] or [LedToBroker], with the bytes that have been read from
 	// it already. It must close the connection in the end.
 	HandOver func(a Attempt, client net.Conn, firstBytes []byte)
@@ -46,6 +46,10 @@ type Routes struct {
 	DialAll func(context.Context, Attempt) (net.Conn, error)
 	// OfferTLS is nil unless TLS ends here. What is inside then decides where a connection leads.
 	OfferTLS func(client *net.TCPConn, host string) TLSClient
+}
+
+func (r Routes) isAtApp(a Attempt) bool {
+	return slices.Contains(r.AppPorts, a.Port) || r.DialApp != nil && a.Port == portOf(AppAddr)
 }
 
 // router leads each connection of a namespace to its place, and remembers the attempts.
@@ -85,7 +89,7 @@ func (r *router) route(socket *net.TCPConn, dialed netip.AddrPort, task *backlog
 	if !isOpen || r.tryDestination(a, client) || r.tryService(a, client, task) {
 		return
 	}
-	isAtApp := r.routes.DialApp != nil && (a.Port == r.routes.AppPort || a.Port == portOf(AppAddr))
+	isAtApp := r.routes.isAtApp(a)
 	var firstBytes []byte
 	var isKnown bool
 	if a.Protocol, isKnown = r.protocolByAddress(a); !isKnown {
@@ -146,6 +150,9 @@ func (r *router) protocolByAddress(a Attempt) (Protocol, bool) {
 	}
 	if protocol, isSilent := r.protocolOfSilentTLSClient(a.Port); isSilent {
 		return protocol, true
+	}
+	if r.routes.isAtApp(a) { // the app's clients speak first, also at an address that is usual for MySQL, NATS or mail
+		return ProtocolUnknown, false
 	}
 	return protocolOfSilentClient(a.Host, a.Port)
 }

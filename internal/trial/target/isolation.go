@@ -117,8 +117,10 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 			s.entrances[faults.Broker].Admit(client, firstBytes, toBroker)
 		}
 	}}
-	routes.Destinations = s.destinations
-	routes.DialApp, routes.AppPort, routes.OfferTLS = s.dialApp, l.Target.App.Port, s.tlsOffer()
+	routes.Destinations, routes.OfferTLS = s.destinations, s.tlsOffer()
+	if s.dialApp != nil {
+		routes.DialApp, routes.AppPorts = s.dialApp, []int{l.Target.App.Port}
+	}
 	if _, hasBroker := s.entrances[faults.Broker]; hasBroker {
 		routes.Broker = isolate.Protocol(s.brokerKind())
 	}

@@ -50,6 +50,7 @@ type Proxy struct {
 	network *isolate.Namespace
 
 	mu           sync.Mutex
+	ports        []int
 	current      *start
 	log          exchangeLog
 	lastAnswerAt time.Time

@@ -18,7 +18,8 @@ func (p *Proxy) StartCommand(ctx context.Context, command proc.Spec, isIsolated 
 		return proc.Start(ctx, outer.OnHost(command))
 	}
 	if isIsolated && p.network == nil {
-		if p.network, err = isolate.Open(ctx, isolate.Options{SelfCommand: self, Guard: command.Guard, Routes: isolate.Routes{DialAll: p.dialForCommand}}); err != nil {
+		routes := isolate.Routes{DialAll: p.dialForCommand, AppPorts: p.listeningPorts()}
+		if p.network, err = isolate.Open(ctx, isolate.Options{SelfCommand: self, Guard: command.Guard, Routes: routes}); err != nil {
 			return nil, err
 		}
 	}

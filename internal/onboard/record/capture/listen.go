@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httputil"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -35,10 +36,20 @@ func Listen(port int) (*Proxy, error) {
 	return p, nil
 }
 
+// serve takes the listeners of one port.
 func (p *Proxy) serve(listeners []net.Listener) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.ports = append(p.ports, portOf(listeners[0]))
 	for _, l := range listeners {
 		p.serving.Go(func() { _ = p.server.Serve(l) }) // it ends at Close
 	}
+}
+
+func (p *Proxy) listeningPorts() []int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.ports)
 }
 
 // ListenIfFree offers the service on a further port, unless that is taken.
