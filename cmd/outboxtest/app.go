@@ -144,6 +144,7 @@ docs/reference/glossary.md explains words such as target, trial, cell and sweep.
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
 	root.SetVersionTemplate("outboxtest {{.Version}}\n")
+	root.SetHelpFunc(withoutValueHints(root.HelpFunc()))
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	root.SetFlagErrorFunc(usageError)

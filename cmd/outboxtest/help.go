@@ -89,6 +89,14 @@ func withoutValueHint(flag pflag.Flag) *pflag.Flag {
 	return &flag
 }
 
+// withoutValueHints wraps cobra's own help, which the root keeps.
+func withoutValueHints(printHelp func(*cobra.Command, []string)) func(*cobra.Command, []string) {
+	return func(cmd *cobra.Command, args []string) {
+		cmd.Flags().VisitAll(func(flag *pflag.Flag) { *flag = *withoutValueHint(*flag) })
+		printHelp(cmd, args)
+	}
+}
+
 // printCommandHelp puts the usual flags and the examples on the first screen, before the long description.
 func printCommandHelp(cmd *cobra.Command, _ []string) {
 	groups := describeFlagGroups(cmd)
