@@ -118,7 +118,11 @@ func (c *replayCommand) run(cmd *cobra.Command, args []string) (properties.Verdi
 	if isFolder(args[0]) {
 		return c.replayFolder(cmd.Context(), args[0], inputs, o, out)
 	}
-	done, err := c.replay(cmd.Context(), inputs[0], o, out)
+	var done finishedReplay
+	err = c.app.withHarnessSession(cmd.Context(), o.For(inputs[0].targetOfServers()), func(s *harness.Session) (err error) {
+		done, err = c.replay(cmd.Context(), s, inputs[0], o, out)
+		return err
+	})
 	if err != nil {
 		return "", err
 	}
@@ -132,6 +136,13 @@ type replayInput struct {
 	scenario scenario.Scenario
 	// differences is what the servers of its replay have lacked.
 	differences []string
+}
+
+// targetOfServers returns the target with the database that the scenario asks for.
+func (in replayInput) targetOfServers() targets.Target {
+	target := in.target
+	target.Database.Kind = cmp.Or(in.scenario.Database, target.Database.Kind)
+	return target
 }
 
 // loadInputs reads every scenario that the argument names, so that a mistake shows before the first server starts.
@@ -158,21 +169,15 @@ type finishedReplay struct {
 }
 
 // replay executes one scenario, and prints its report.
-func (c *replayCommand) replay(ctx context.Context, in replayInput, o harness.Options, out output.Output) (finishedReplay, error) {
+func (c *replayCommand) replay(ctx context.Context, s *harness.Session, in replayInput, o harness.Options, out output.Output) (finishedReplay, error) {
 	o.Progress = c.app.progressMeter.CallbackForTarget(cmp.Or(c.targetOverride, in.scenario.Target))
 	o.KeepLogs = replayOutputPath(o.Out, in.source, ".logs")
-	var replayed harness.Replayed
 	start := time.Now()
-	first := in.target
-	first.Database.Kind = cmp.Or(in.scenario.Database, in.target.Database.Kind)
-	err := c.app.withHarnessSession(ctx, o.For(first), func(s *harness.Session) (err error) {
-		replayed, err = s.Replay(ctx, in.target, in.scenario, c.replayCount, o)
-		in.differences = session.Of(session.Handle(*s)).Stacks[0].Differences()
-		return err
-	})
-	if err != nil {
+	replayed, err := s.Replay(ctx, in.target, in.scenario, c.replayCount, o)
+	if c.app.progressMeter.ClearStatusLine(); err != nil {
 		return finishedReplay{}, err
 	}
+	in.differences = session.Of(session.Handle(*s)).Stacks[0].Differences()
 	return parallel.AbandonAfter(ctx, reportGrace, func() (finishedReplay, error) {
 		return c.writeReplay(out, o.Out, in, replayed, time.Since(start)), nil
 	})

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/output"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -62,23 +64,63 @@ func scenarioSources(argument string) (sources []string, err error) {
 	return sources, nil
 }
 
-// replayFolder replays the files one after another. Each gets its own servers, because their targets may differ.
+// groupByServers returns the files of each target and database, in the order of their first files.
+func groupByServers(files []replayInput) (groups [][]replayInput) {
+	for _, in := range files {
+		i := slices.IndexFunc(groups, func(group []replayInput) bool { return group[0].sharesServersWith(in) })
+		if i < 0 {
+			i, groups = len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], in)
+	}
+	return groups
+}
+
+func (in replayInput) sharesServersWith(other replayInput) bool {
+	return filepath.Clean(in.target.Ref) == filepath.Clean(other.target.Ref) && in.scenario.Database == other.scenario.Database
+}
+
+// replayGroup replays files one after another. They share their servers, their build, and one pass through the manifest's requests.
+func (c *replayCommand) replayGroup(ctx context.Context, folder string, group []replayInput, o harness.Options, out output.Output, doneBySource map[string]finishedReplay) error {
+	current := group[0]
+	err := c.app.withHarnessSession(ctx, o.For(current.targetOfServers()), func(s *harness.Session) error {
+		session.Of(session.Handle(*s)).SharePass()
+		for _, current = range group {
+			own := o
+			if below, err := filepath.Rel(folder, filepath.Dir(current.source)); err == nil { // files in two subfolders may have one name
+				own.Out = filepath.Join(o.Out, below)
+			}
+			done, err := c.replay(ctx, s, current, own, out)
+			if err != nil {
+				return err
+			}
+			_, err = fmt.Fprintln(out.Text)
+			done.writeErr = errors.Join(done.writeErr, err)
+			doneBySource[current.source] = done
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("%s: %w", current.source, err)
+	}
+	return nil
+}
+
+// replayFolder replays all files, and then lists their verdicts.
 func (c *replayCommand) replayFolder(ctx context.Context, folder string, files []replayInput, o harness.Options, out output.Output) (properties.Verdict, error) {
+	doneBySource := map[string]finishedReplay{}
+	for _, group := range groupByServers(files) {
+		if err := c.replayGroup(ctx, folder, group, o, out, doneBySource); err != nil {
+			return "", err
+		}
+	}
 	all := folderReplay{Verdict: properties.Pass}
 	var results []report.Result
 	var writeErrs []error
 	var summary strings.Builder
 	for _, in := range files {
-		own := o
-		if below, err := filepath.Rel(folder, filepath.Dir(in.source)); err == nil { // files in two subfolders may have one name
-			own.Out = filepath.Join(o.Out, below)
-		}
-		done, err := c.replay(ctx, in, own, out)
-		if err != nil {
-			return "", fmt.Errorf("%s: %w", in.source, err)
-		}
-		_, err = fmt.Fprintln(out.Text)
-		results, writeErrs = append(results, done.result), append(writeErrs, done.writeErr, err)
+		done := doneBySource[in.source]
+		results, writeErrs = append(results, done.result), append(writeErrs, done.writeErr)
 		all.Verdict, all.Files = all.Verdict.Worse(done.result.Verdict), append(all.Files, fileReplay{in.source, done.saved})
 		line := fmt.Sprintf("%-8s %s", done.result.Verdict, report.PrintableLine(in.source))
 		if len(done.saved.BackgroundHits) > 0 {

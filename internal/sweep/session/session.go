@@ -96,6 +96,7 @@ type Session struct {
 	containers          *trial.Containers
 	serverImages        *serverImages
 	builds              *buildCache
+	pass                *sharedPass // nil unless the runs share one
 	watchedRoutes       *sweep.Routes
 	watchedSchema       watchedSchema
 	classArchives       *jvm.Cache
