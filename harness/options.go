@@ -71,6 +71,9 @@ type Options struct {
 	Faults []faults.Kind
 	// Points restricts the sweep to the cells whose point contains this text, such as "relay.0/broker".
 	Points string
+	// Route restricts the run to one route of a manifest with the key requests, such as "POST /orders". All requests are still
+	// played, because the route needs the state that the earlier ones leave.
+	Route string
 	// Depth says which second faults the sweep injects: [DepthLikely] (the zero value), [DepthSingle] or
 	// [DepthPairs]. [DepthLikely] adds its second faults only if Points is empty.
 	Depth int
@@ -176,6 +179,8 @@ func (o Options) withDefaults() (Options, error) {
 		return o, sweep.InputErrorf("IncidentsFrom and OnlyIncidents choose among incidents: set Incidents too, or leave them out")
 	case o.Incidents && o.choosesCellsOrExplores():
 		return o, sweep.InputErrorf("each incident has its own orders and faults: leave out Quick, Orders, Faults, Points, Depth, Explore, ExploreTrials and SkipSweep, or leave out Incidents")
+	case o.Incidents && o.Route != "":
+		return o, sweep.InputErrorf("the incidents choose their route themselves: leave out Route, or leave out Incidents")
 	case o.choosesPostgres() && (cmp.Or(o.Database, stack.Auto) != stack.Auto || o.DatabaseBin != "" || o.DatabaseImage != ""):
 		return o, sweep.InputErrorf("the flags --postgres and --database both choose the database: use only those of --database")
 	case o.Chain < 0:
@@ -223,6 +228,9 @@ func (o Options) loadIncidents() ([]incident.Incident, error) {
 // claimsFor returns the claims by which the trials of a run or a replay are judged. A user who asks for a silence by
 // name wants to know whether the target survives it, so the result then includes that claim.
 func (o Options) claimsFor(target targets.Target, sc scenario.Scenario) []string {
+	if o.Route != "" { // the contest is about the relays, and the route may not be able to give it orders
+		target.Claims = slices.DeleteFunc(slices.Clone(target.Claims), func(claim string) bool { return claim == properties.OneOwner })
+	}
 	asksForSilence := slices.Contains(o.Faults, faults.Silence) || slices.ContainsFunc(sc.AllFaults(), func(f faults.Fault) bool { return f.Do == faults.Silence })
 	if !asksForSilence || o.AllowWarnings || slices.Contains(target.Claims, properties.SurvivesSilentConnections) {
 		return target.Claims
@@ -264,7 +272,7 @@ func (o Options) sessionOptions() session.Options {
 // sweepOptions returns the options that apply to a single run, and not to the whole session.
 func (o Options) sweepOptions() sweep.Options {
 	return sweep.Options{
-		Quick: o.Quick, Orders: o.Orders, Faults: o.Faults, PointFilter: o.Points, Depth: o.Depth, Budget: o.Budget, FinishOverdueTrials: o.ProveOverdue,
+		Quick: o.Quick, Orders: o.Orders, Faults: o.Faults, PointFilter: o.Points, Route: o.Route, Depth: o.Depth, Budget: o.Budget, FinishOverdueTrials: o.ProveOverdue,
 		MaxChainLength: o.Chain, Shard: o.Shard, ExploreTime: o.Explore, ExploreTrials: o.ExploreTrials, Seed: o.Seed, SkipSweep: o.SkipSweep, SkipShrinking: o.SkipShrinking,
 		StopAtFirst: o.StopAtFirst, Shrink: o.Shrink, Replays: o.Replays, OutputDir: o.Out, KeepLogsDir: o.KeepLogs, Progress: o.Progress, Log: o.Log,
 		ReplayFlags: o.ReplayFlags(),

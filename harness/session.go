@@ -67,12 +67,15 @@ func (s *Session) Run(ctx context.Context, target targets.Target, o Options) (Re
 	if err != nil {
 		return Result{}, err
 	}
+	if o.Route != "" && target.Requests == nil {
+		return Result{}, sweep.InputErrorf("--route: %s has no routes, because it lacks the key requests: leave the flag out", sweep.TargetName(target))
+	}
 	r, err := s.newRun(ctx, target, o.withSeed(), scenario.Scenario{}, incidents...)
 	if err != nil {
 		return Result{}, err
 	}
 	result, err := r.ExecuteWithPlaces(ctx)
-	result.NotReproduced = s.notReproduced(r.Target)
+	result.NotReproduced, result.OnlyRoute = s.notReproduced(r.Target), o.Route
 	noteRealClockOfImages(&result, r.Target)
 	return secret.Masked(r.Options.Secrets, result), r.Options.Secrets.MaskError(err)
 }

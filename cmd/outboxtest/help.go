@@ -35,7 +35,7 @@ func ownFlagGroups(command string) []flagGroup {
 		},
 		"run": {
 			usual("quick stop-at-first budget known evidence"),
-			newFlagGroup("Which faults are tried", "faults points orders depth"),
+			newFlagGroup("Which faults are tried", "route faults points orders depth"),
 			newFlagGroup("Random scenarios", "explore explore-trials seed sweep"),
 		},
 		"replay": {

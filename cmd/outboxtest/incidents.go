@@ -23,7 +23,7 @@ type incidentsCommand struct {
 
 // sweepOnlyFlags returns the flags of run that choose the cells of a sweep or random scenarios.
 func sweepOnlyFlags() []string {
-	return []string{"quick", "orders", "faults", "points", "depth", "chain", "explore", "explore-trials", "seed", "sweep"}
+	return []string{"quick", "orders", "faults", "points", "route", "depth", "chain", "explore", "explore-trials", "seed", "sweep"}
 }
 
 func newIncidentsCommand(a *cliApp) *cobra.Command {

@@ -56,6 +56,7 @@ target (outboxtest list).`,
   outboxtest run outbox.yaml
   outboxtest run save-then-send --json result.json
   outboxtest run outbox.yaml --faults kill --points 'relay.0/postgres "commit"'
+  outboxtest run outbox.yaml --quick --route 'POST /orders'
   outboxtest run outbox.yaml --budget 10m --partial-ok
   outboxtest run outbox.yaml --shard 1/4 --out shard-1
   outboxtest run outbox.yaml --explore 5m
@@ -78,6 +79,7 @@ func (c *runCommand) addFlags(cmd *cobra.Command) {
 	set.IntVar(&o.Orders, "orders", 3, "place `N` orders in each recorded run, at most 1000")
 	set.StringSliceVar(&c.faultNames, "faults", defaultFaults, "inject these `KINDS` of fault: "+strings.Join(sweptFaults, ", "))
 	set.StringVar(&o.Points, "points", "", "sweep only the points that contain `TEXT`, such as relay.0/broker; second faults are then injected only with --depth 2")
+	set.StringVar(&o.Route, "route", "", "test only the route `NAME`, such as 'POST /orders', as the manifest or a report names it")
 	set.IntVar(&o.Depth, "depth", harness.DepthLikely, "inject faults to depth `N`: 1 is one fault per trial; 2 adds a second fault while the target recovers from any first fault; 0 adds a second fault only where it is most likely to find a bug")
 	set.IntVar(&o.Chain, "chain", 0, "run up to `N` cells in one trial, one after another on the same processes (default 32); 1 restarts everything for each cell")
 	set.DurationVar(&o.Budget, "budget", 0, "end the sweep after `DURATION`, such as 10m, counted from the end of the build, unless an event is overdue; the cells most likely to find a bug run first, and untried cells make the verdict unknown")
@@ -173,6 +175,8 @@ func (c *runCommand) harnessOptions(cmd *cobra.Command) (harness.Options, error)
 	switch {
 	case o.StopAtFirst && c.outputFlags.KnownFailures.File != "":
 		return o, exit.BadInput("--stop-at-first could end the run at a violation that --known lists: leave one of them out")
+	case o.Route == "" && isSet("route"): // an unset variable in a script
+		return o, exit.BadInput("--route names no route: give one such as 'POST /orders', or leave the flag out")
 	case o.Explore < 0:
 		return o, exit.BadInput("--explore %v: give a duration that is not negative, such as 5m", o.Explore)
 	case len(c.faultNames) == 0:

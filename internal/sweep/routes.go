@@ -118,7 +118,7 @@ func (r *Run) hasOrder() bool {
 	_, hasFailed := r.routes.whyLeftOutByRun.Load(plan.RunStepwise)
 	lead := r.routes.lead
 	isRepeated := lead != nil && lead.Repeated != nil && !hasFailed
-	return isRepeated || !manifest.HasOnlyRoutes(r.Target.Manifest)
+	return isRepeated || r.Options.Route == "" && !manifest.HasOnlyRoutes(r.Target.Manifest)
 }
 
 const whyNoOrder = "no route can be repeated with fresh values"

@@ -38,7 +38,7 @@ type Options struct {
 	LearnedKeys                                           string
 	Orders, Depth, MaxChainLength, ExploreTrials, Replays int
 	Faults                                                []faults.Kind
-	PointFilter, OutputDir, KeepLogsDir                   string
+	PointFilter, Route, OutputDir, KeepLogsDir            string
 	ReplayFlags                                           []string
 	Budget, ExploreTime                                   time.Duration
 	Quick, FinishOverdueTrials, SkipSweep, StopAtFirst    bool

@@ -220,7 +220,8 @@ func planDigest(t targets.Target, o Options) (string, error) {
 		Depth     int
 		Quick     bool                `json:",omitempty"` // a whole sweep keeps the digest that older releases gave it
 		Incidents []incident.Incident `json:",omitempty"`
-	}{secret.Masked(o.Secrets, t.Manifest), t.SchemaSQL, t.ConsumerSchemaSQL, o.Orders, slices.Sorted(slices.Values(o.faultKinds())), o.PointFilter, o.Depth, o.Quick, o.Incidents})
+		Route     string              `json:",omitempty"`
+	}{secret.Masked(o.Secrets, t.Manifest), t.SchemaSQL, t.ConsumerSchemaSQL, o.Orders, slices.Sorted(slices.Values(o.faultKinds())), o.PointFilter, o.Depth, o.Quick, o.Incidents, o.Route})
 	if err != nil {
 		return "", fmt.Errorf("compute the digest of the plan: %w", err)
 	}

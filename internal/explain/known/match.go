@@ -179,7 +179,8 @@ func (e Entry) wasFullyTestedBy(r report.Result) bool {
 			}
 		}
 	}
-	complete := r.Quick == nil && r.Only == "" && r.Points.Exercised > 0 && len(r.RunsNotRecorded)+len(r.NotTried)+len(r.Unreached)+len(r.Doubts) == 0
+	isNarrowed := r.Quick != nil || r.Only != "" || r.OnlyRoute != ""
+	complete := !isNarrowed && r.Points.Exercised > 0 && len(r.RunsNotRecorded)+len(r.NotTried)+len(r.Unreached)+len(r.Doubts) == 0
 	return complete && !slices.ContainsFunc(e.Faults, func(line string) bool {
 		return slices.ContainsFunc(strings.Split(line, "; then "), func(fault string) bool { return !swept[sweptKindOf(fault)] })
 	})

@@ -24,7 +24,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 		return Result{}, fmt.Errorf("there is no result to join")
 	}
 	first := parts[0]
-	out := Result{Version: Version, Target: first.Target, Verdict: properties.Pass, Seed: first.Seed, PlanDigest: first.PlanDigest, Only: first.Only, Shards: len(parts)}
+	out := Result{Version: Version, Target: first.Target, Verdict: properties.Pass, Seed: first.Seed, PlanDigest: first.PlanDigest, Only: first.Only, OnlyRoute: first.OnlyRoute, Shards: len(parts)}
 	for i, p := range parts {
 		switch {
 		case p.Target != first.Target:

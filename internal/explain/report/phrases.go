@@ -52,6 +52,9 @@ func exercisedCellsText(r Result) string {
 		}
 		scope += preposition + " a quick run"
 	}
+	if r.OnlyRoute != "" {
+		scope += ", all of " + r.OnlyRoute
+	}
 	if r.Only != "" {
 		scope += ", all at points with " + shellwords.Join(r.Only)
 	}

@@ -56,6 +56,8 @@ type Result struct {
 	// Only is the value of the flag --points. If that flag is set, the field Points counts only the cells whose
 	// fault point contains this text.
 	Only string `json:"only,omitempty"`
+	// OnlyRoute is the value of the flag --route. If that flag is set, the result says nothing about any other route.
+	OnlyRoute string `json:"only_route,omitempty"`
 	// Recovery holds the cell counts for second faults, which fire while the target recovers from a first fault.
 	// The field Points does not include these cells. Recovery is nil if there were no second faults.
 	Recovery   *Points    `json:"recovery,omitempty"`

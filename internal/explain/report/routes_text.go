@@ -140,7 +140,11 @@ func (r Result) routeRemarks() (texts []string) {
 		texts = append(texts, "no output seen: "+strings.Join(r.SilentRoutes, ", "))
 	}
 	if texts = append(texts, r.describeLeftOut()...); r.HasNoOrder {
-		texts = append(texts, "left out: batches and overlapping orders, because no route can be repeated with fresh values")
+		subject := "no route can"
+		if r.OnlyRoute != "" {
+			subject = "the route could not"
+		}
+		texts = append(texts, "left out: batches and overlapping orders, because "+subject+" be repeated with fresh values")
 	}
 	return texts
 }

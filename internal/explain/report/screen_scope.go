@@ -86,8 +86,11 @@ func (r Result) untestedLines() []string {
 	return lines
 }
 
-// untestedParts names the operations, claims and services that the run has not tested.
+// untestedParts names the routes, operations, claims and services that the run has not tested.
 func (r Result) untestedParts() (parts []string) {
+	if r.OnlyRoute != "" {
+		parts = append(parts, "all routes but "+r.OnlyRoute+", because of --route")
+	}
 	for _, o := range r.Operations {
 		if o.IsUntested {
 			parts = append(parts, "the operation "+o.Name)

@@ -81,9 +81,9 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 }
 
 // isPartialRun reports whether a run has unreached or untried cells, lacks a fault-free run, was limited by
-// --points, or has no cells at all.
+// --points or --route, or has no cells at all.
 func isPartialRun(r Result) bool {
-	return len(r.Unreached)+len(r.gaps()) > 0 || r.Only != "" || r.Points.Total == 0
+	return len(r.Unreached)+len(r.gaps()) > 0 || r.Only+r.OnlyRoute != "" || r.Points.Total == 0
 }
 
 func writeProperty(b *bytes.Buffer, r Result, property Property, width int, color bool) {

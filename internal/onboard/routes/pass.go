@@ -16,6 +16,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -56,6 +58,8 @@ type playback struct {
 	// failureByName has the end of a sentence about each route's last failed request.
 	failureByName map[string]string
 	notes         []string
+	// playedNames has each route with a request that has worked.
+	playedNames []string
 }
 
 // player passes the requests on, one at a time.
@@ -71,6 +75,21 @@ type player struct {
 	footprintsByName map[string][]string
 	// countAtLastRest is the length of played when the service was last given time for its work.
 	countAtLastRest int
+}
+
+// playOnJob makes the pass on one of the run's jobs.
+func playOnJob(ctx context.Context, s *session.Session, r *sweep.Run) (played playback, _ error) {
+	r.ReportProgress("requests", 0, 1)
+	err := r.OnJobs(ctx, 1, func(ctx context.Context, job sweep.RequestObserver, _ int) error {
+		return job.ObserveRequests(ctx, nil, func(ctx context.Context, o *trial.Observed) error {
+			p, err := play(ctx, o, source{r.Target, s, r.Options.Secrets})
+			if err == nil {
+				played = *p
+			}
+			return err
+		})
+	})
+	return played, err
 }
 
 // play sends all requests at their own pace, and then watches the idle service.
@@ -93,7 +112,7 @@ func play(ctx context.Context, live *trial.Observed, from source) (*playback, er
 	activity, err := live.Activity(ctx, 0, true)
 	pass := route.Pass{Activity: activity, End: live.Elapsed()}
 	for _, r := range p.played {
-		pass.Requests = append(pass.Requests, r.PlayedRequest)
+		pass.Requests, p.playedNames = append(pass.Requests, r.PlayedRequest), lists.AppendNew(p.playedNames, r.Name)
 	}
 	p.background = route.LearnBackground(pass)
 	p.background.IsAlwaysBusy = !live.AwaitIdle(ctx, route.MinRestTime)

@@ -3,6 +3,7 @@
 package routes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,23 +56,21 @@ type finder struct {
 // find plays the requests on the run's jobs, and learns the routes.
 func find(ctx context.Context, s *session.Session, r *sweep.Run, sc scenario.Scenario) (sweep.Routes, error) {
 	f := &finder{run: r}
-	r.ReportProgress("requests", 0, 1)
-	err := r.OnJobs(ctx, 1, func(ctx context.Context, job sweep.RequestObserver, _ int) error {
-		return job.ObserveRequests(ctx, nil, func(ctx context.Context, o *trial.Observed) (err error) {
-			f.playback, err = play(ctx, o, source{r.Target, s, r.Options.Secrets})
-			return err
-		})
-	})
-	if err != nil {
+	pass, err := s.PlayOnce(func() (playback, error) { return playOnJob(ctx, s, r) })
+	if f.playback = &pass; err != nil {
 		return f.found, err
 	}
-	if sc.Route != "" {
-		f.samples = lists.Keep(f.samples, func(x *sample) bool { return x.Name == baseName(sc.Route) })
+	if only := cmp.Or(sc.Route, r.Options.Route); only != "" {
+		f.samples = lists.Keep(f.samples, func(x *sample) bool { return x.Name == baseName(only) })
 	}
 	if err := f.takeLessons(ctx); err != nil {
 		return f.found, err
 	}
-	if f.nameRoutes(); sc.Route == "" {
+	if f.nameRoutes(); r.Options.Route != "" {
+		if err := f.accountForChosen(r.Options.Route); err != nil {
+			return f.found, err
+		}
+	} else if sc.Route == "" {
 		f.addMissing()
 	}
 	placed, _ := sc.Orders()
@@ -113,7 +112,9 @@ func (f *finder) nameRoutes() {
 	}
 	for _, name := range names {
 		for i, kindName := range namesOfKinds(name, kindsByName[name], f.run.Target.Routes) {
-			f.add(kindName, kindsByName[name][i])
+			if chosen := f.run.Options.Route; chosen == "" || chosen == kindName {
+				f.add(kindName, kindsByName[name][i])
+			}
 		}
 	}
 }
