@@ -55,11 +55,16 @@ type finder struct {
 
 // find plays the requests on the run's jobs, and learns the routes.
 func find(ctx context.Context, s *session.Session, r *sweep.Run, sc scenario.Scenario) (sweep.Routes, error) {
-	f := &finder{run: r}
 	pass, err := s.PlayOnce(func() (playback, error) { return playOnJob(ctx, s, r) })
-	if f.playback = &pass; err != nil {
-		return f.found, err
+	if err != nil {
+		return sweep.Routes{}, err
 	}
+	return learnFrom(ctx, &pass, r, sc)
+}
+
+// learnFrom learns the routes of a pass on the run's jobs.
+func learnFrom(ctx context.Context, pass *playback, r *sweep.Run, sc scenario.Scenario) (_ sweep.Routes, err error) {
+	f := &finder{run: r, playback: pass}
 	if only := cmp.Or(sc.Route, r.Options.Route); only != "" {
 		f.samples = lists.Keep(f.samples, func(x *sample) bool { return x.Name == baseName(only) })
 	}
