@@ -21,6 +21,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -202,7 +203,19 @@ func (a *cliApp) withHarnessSession(ctx context.Context, o harness.Options, use 
 		a.progressMeter.ClearStatusLine()
 	}()
 	a.shutdownWaitMessage.Store("the running trials to stop")
+	session.Of(session.Handle(*s)).Warn = a.warnOnce()
 	return use(s)
+}
+
+// warnOnce returns a function that prints each different warning once.
+func (a *cliApp) warnOnce() func(text string) {
+	var printed sync.Map
+	return func(text string) {
+		if _, isPrinted := printed.LoadOrStore(text, true); !isPrinted {
+			a.progressMeter.ClearStatusLine()
+			labeledLinePrinter{a.stderr}.printLabeledLine("warning", "%s", text)
+		}
+	}
 }
 
 // slowStartNoticeDelay is how long the servers may take to start before the user gets a notice.

@@ -287,7 +287,10 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session, path
 	if obstacle != nil {
 		c.linePrinter.printLabeledLine("isolate", "%v; the service gets its addresses by variables instead", obstacle)
 	}
-	c.service.Prepare(obstacle == nil && !c.skipsIsolation)
+	isolates := obstacle == nil && !c.skipsIsolation
+	if c.service.Prepare(isolates); !isolates {
+		c.linePrinter.printLabeledLine("files", "without isolation, each trial of the service writes into the real folder, and may change your files")
+	}
 	if err := c.supplier.TryDatabaseSettings(ctx, s); err != nil {
 		return nil, err
 	}

@@ -37,6 +37,8 @@ type Config struct {
 	Guard  *proc.Guard
 	// SelfCommand returns the command that starts the harness's own binary as the named role.
 	SelfCommand func(role string) (argv, env []string)
+	// Warn tells the user of something that may harm their files. It may be nil.
+	Warn func(text string)
 	// LogsDir is the folder for the logs of the current trial.
 	LogsDir string
 	// ConfigFilesDir is the folder for the instances' configuration files, which may contain passwords. Each trial removes
@@ -110,7 +112,7 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	launcher := &target.Launcher{
 		Target: c.Target, Stack: c.Stack, Guard: c.Guard, SelfCommand: c.SelfCommand, LogsDir: c.LogsDir, ConfigFilesDir: files,
 		Ports: cmp.Or(c.Ports, NewPortPool()), Containers: c.Containers, Log: cmp.Or(c.Log, slog.New(slog.DiscardHandler)),
-		SharedSchema: c.SharedSchema, ClassArchives: c.ClassArchives, Secrets: manifest.SecretsOf(c.Target).Forms(),
+		SharedSchema: c.SharedSchema, ClassArchives: c.ClassArchives, Warn: c.Warn, Secrets: manifest.SecretsOf(c.Target).Forms(),
 	}
 	j := &Job{
 		launcher: launcher, eventReader: events, cannotBeJudged: c.CannotBeJudged, cannotConnect: c.CannotConnect,

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -48,3 +49,6 @@ func (l *Live) checkHasOnlySchema(ctx context.Context) error {
 	}
 	return err
 }
+
+// Folders returns what the target's programs see in place of the user's folders.
+func (l *Live) Folders() isolate.Folders { return l.trial.launcher.Folders() }

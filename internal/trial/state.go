@@ -14,7 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
-// State is what a target had stored at one moment: its rows and sequences, its keys in Redis, its data folder, and its time.
+// State is what a target had stored at one moment: its rows and sequences, its keys in Redis, its files, and its time.
 // It never changes, so all jobs of the target may begin from it at once. It lacks the messages in any other broker.
 type State struct {
 	time           time.Time

@@ -197,19 +197,23 @@ func TestContainerADumpLoadsOnTheImageOfTheDatabase(t *testing.T) {
 	withSchema := func(schema string) {
 		p.write("outbox.yaml", strings.Replace(manifest, "files: [schema.sql]", schema, 1))
 	}
+	outside := t.TempDir() // the schema step has only an overlay of the shop's folder
 	for _, format := range []string{"custom", "directory"} {
-		withSchema("files: [schema.sql]\n  run: [pg_dump, --format=" + format + ", --file=" + format + ", '{{.Database.URL}}']")
+		withSchema("files: [schema.sql]\n  run: [pg_dump, --format=" + format + ", --file=" + filepath.Join(outside, format) + ", '{{.Database.URL}}']")
 		p.expect(statusPass, []string{"doctor", "outbox.yaml", "--database", "local"})
+		if err := os.Rename(filepath.Join(outside, format), filepath.Join(p.dir, format)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	// Each job loads an archive by itself, and so migrates it too.
 	for file, want := range map[string]int{"custom": 2, "directory": 2, "schema.sql": 1} {
-		p.write("migrations", "")
-		withSchema("files: [" + file + "]\n  run: [sh, -c, 'sleep 3; echo >>migrations']")
+		migrations := filepath.Join(outside, file+".runs")
+		withSchema("files: [" + file + "]\n  run: [sh, -c, 'sleep 3; echo >>" + migrations + "']")
 		p.expect(statusViolated, []string{"run", "outbox.yaml", "--quick", "--faults", "kill", "--jobs", "2", "--json", "result.json"}, "marked-before-publish")
 		if result := textOf(t, filepath.Join(p.dir, "result.json")); strings.Contains(result, "not_reproduced") {
 			t.Errorf("the database has not come from its image: %s", result)
 		}
-		if runs := len(textOf(t, filepath.Join(p.dir, "migrations"))); runs != want {
+		if runs := len(textOf(t, migrations)); runs != want {
 			t.Errorf("%s: the migration has run %d times, want %d", file, runs, want)
 		}
 	}

@@ -117,8 +117,11 @@ func (c *Clock) Env(env []string) []string {
 
 // Share opens the clock's files to the processes of all users, and returns their folder. [Clock.EnvAt] is for those that see it elsewhere.
 func (c *Clock) Share() (dir string, err error) {
-	return filepath.Dir(c.path), os.Chmod(c.reportPath(), 0o622)
+	return c.Dir(), os.Chmod(c.reportPath(), 0o622)
 }
+
+// Dir returns the folder with the files that the clock's processes use.
+func (c *Clock) Dir() string { return filepath.Dir(c.path) }
 
 // EnvAt is [Clock.Env] for a process that sees the clock's folder at dir.
 func (c *Clock) EnvAt(dir string, env []string) []string {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate/inside"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
@@ -122,7 +123,7 @@ func (c *Chroot) Enter(spec proc.Spec) proc.Spec {
 		return spec
 	}
 	spec.Dir, spec.Env, spec.Launch = cmp.Or(spec.Dir, "/"), slices.Concat(spec.Env, c.searchEnv()), c.keeper.launch
-	spec.Root = &proc.Root{Path: rootIn(c.options.Layer), FindProgram: c.keeper.findProgram}
+	spec.Root = &proc.Root{Path: inside.MergedIn(c.options.Layer), FindProgram: c.keeper.findProgram}
 	return spec
 }
 

@@ -21,5 +21,8 @@
 // With an [Image], the keeper also mounts an overlay of an unpacked image, and forks the programs into it. They stay processes
 // of this machine, with their real ids.
 //
-// This is no sandbox against a hostile program: the program shares the user's files and processes.
+// With [Folders], a program of this machine sees overlays in place of the user's folders. [Volumes] holds all overlays that several
+// namespaces share.
+//
+// This is no sandbox against a hostile program: the program shares the user's other files and processes.
 package isolate

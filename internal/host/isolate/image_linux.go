@@ -9,8 +9,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate/inside"
 )
 
-func rootIn(layer string) string { return inside.MergedIn(layer) }
-
 // ask is [keeper.call] for a request whose failure needs no explanation.
 func (k *keeper) ask(q inside.Request, fds ...int) (inside.Reply, []int, error) {
 	r, received, err := k.call(q, fds...)
@@ -64,13 +62,31 @@ func startChrootKeeper(ctx context.Context, o Options) (*keeper, error) {
 	return k, nil
 }
 
-func (k *keeper) mountVolume(l layer, earlierLayer string) error {
-	return k.do(inside.Request{Volume: &inside.VolumeRequest{Layer: l.dir, EarlierLayer: earlierLayer, Root: l.Root, Path: l.Path}})
+// startViewKeeper returns a keeper whose programs have this machine's network, and see the overlays.
+func startViewKeeper(ctx context.Context, o Options) (*keeper, error) {
+	k, err := spawnKeeper(ctx, o, 0)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(o.Folders.mountAll(k), k.do(inside.Request{WithholdsCapabilities: true})); err != nil {
+		return nil, errors.Join(err, k.close())
+	}
+	return k, nil
 }
 
-// lendVolume mounts a volume of this keeper in the image of another.
-func (k *keeper) lendVolume(layer string, to *keeper, target string) error {
-	_, mounts, err := k.ask(inside.Request{Lend: inside.MergedIn(layer)})
+func (k *keeper) memoryKeepsAttributes(emptyDir string) (bool, error) {
+	r, _, err := k.ask(inside.Request{ProbeMemory: emptyDir})
+	return r.KeepsAttributes, err
+}
+
+func (k *keeper) mountVolume(v Volume, layer, disk string) (isFile bool, _ error) {
+	r, _, err := k.ask(inside.Request{Volume: &inside.VolumeRequest{Layer: layer, Disk: disk, Root: v.Root, Path: v.Path}})
+	return r.IsFile, err
+}
+
+// lend mounts a path of this keeper in another.
+func (k *keeper) lend(path string, to *keeper, target string) error {
+	_, mounts, err := k.ask(inside.Request{Lend: path})
 	if err != nil {
 		return err
 	}
@@ -78,4 +94,7 @@ func (k *keeper) lendVolume(layer string, to *keeper, target string) error {
 	return to.do(inside.Request{Attach: &inside.AttachRequest{Target: target}}, mounts...)
 }
 
-func (k *keeper) unmount(path string) error { return k.do(inside.Request{Unmount: path}) }
+// fromOutside returns the path by which the harness reaches one of the keeper's.
+func (k *keeper) fromOutside(path string) string {
+	return fmt.Sprintf("/proc/%d/root%s", k.process.Pid(), path)
+}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate/inside"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
@@ -59,6 +60,19 @@ func (b *imageBench) expect(script, want string) {
 	}
 }
 
+func (b *imageBench) save(v Volume) (restore func()) {
+	files, err := b.image.Volumes.Files(v)
+	if err != nil {
+		b.Fatal(err)
+	}
+	saved, err := files.Save(nil)
+	return func() {
+		if err := errors.Join(err, files.Restore(saved, nil)); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
 func TestAProgramSeesOnlyItsImage(t *testing.T) {
 	b := newImageBench(t)
 	b.expect("id -u; uname -n; pwd; cat /etc/one; test -e "+b.owner+" || echo , hidden >>/dev/stdout; touch /new", "4321 api-0 /work mine, hidden")
@@ -71,17 +85,18 @@ func TestAProgramSeesOnlyItsImage(t *testing.T) {
 
 func TestVolumesAreSharedAndNeverChangeTheirSource(t *testing.T) {
 	b := newImageBench(t)
-	volumes := b.image.Volumes
 	b.expect("touch /data/of-schema; rm -f /data/mine", "")
-	if err := volumes.Keep(); err != nil || volumes.IsInUse() {
-		t.Fatal(err)
-	}
+	restoreData, restoreOne := b.save(b.image.VolumeByTarget["/data"]), b.save(b.image.VolumeByTarget["/etc/one"])
 	b.expect("touch /data/of-trial; cat /etc/one", "mine")
 	b.expect("ls /data", "of-schema of-trial")
-	if err := volumes.Reset(); err != nil {
+	one, _ := b.image.Volumes.Files(b.image.VolumeByTarget["/etc/one"])
+	if err := os.WriteFile(one.Path+inside.OnlyFile, []byte("changed"), 0); err != nil {
 		t.Fatal(err)
 	}
-	b.expect("ls /data", "of-schema")
+	b.expect("cat /etc/one", "changed")
+	restoreData()
+	restoreOne()
+	b.expect("ls /data; cat /etc/one", "of-schema mine")
 	if entries, _ := os.ReadDir(b.owner); len(entries) != 1 || entries[0].Name() != "mine" {
 		t.Errorf("the owner's folder has %v", entries)
 	}

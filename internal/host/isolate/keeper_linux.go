@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -80,9 +81,12 @@ func startKeeper(ctx context.Context, o Options) (*keeper, error) {
 	}
 	defer context.AfterFunc(ctx, func() { _ = k.channel.Close() })()
 	if o.Image != nil {
-		if err := k.mountImage(o.Image); err != nil {
-			return nil, errors.Join(cmp.Or(ctx.Err(), err), k.close())
-		}
+		err = k.mountImage(o.Image)
+	} else {
+		err = o.Folders.mountAll(k)
+	}
+	if err != nil {
+		return nil, errors.Join(cmp.Or(ctx.Err(), err), k.close())
 	}
 	r, sockets, err := k.call(inside.Request{Prepare: &inside.PrepareRequest{OwnPort: o.Port}})
 	if err == nil && r.FailedStep != "" {
@@ -200,6 +204,8 @@ func (k *keeper) launch(cmd *exec.Cmd) error {
 	q := inside.LaunchRequest{Path: cmd.Path, Dir: cmd.Dir, Args: cmd.Args, Env: cmd.Environ()}
 	if a := cmd.SysProcAttr; a != nil && a.Chroot != "" {
 		q.Root, q.User = a.Chroot, a.Credential
+	} else if q.Dir, err = filepath.Abs(cmd.Dir); err != nil { // the keeper's own directory lies beneath any overlay
+		return err
 	}
 	r, _, err := k.call(inside.Request{Launch: &q}, streams...)
 	if err != nil {

@@ -34,12 +34,13 @@ func (*keeper) dialOwnListener(context.Context, netip.AddrPort) (net.Conn, error
 func (*keeper) listeningPorts() []int { return nil }
 func (*keeper) close() error          { return nil }
 
-func rootIn(layer string) string                                  { return layer }
 func startVolumeKeeper(context.Context, Options) (*keeper, error) { return nil, noNamespacesError() }
 func startChrootKeeper(context.Context, Options) (*keeper, error) { return nil, noNamespacesError() }
 func (*keeper) bind(_, _ string) error                            { return noNamespacesError() }
 func (*keeper) writeFiles(map[string]string) error                { return noNamespacesError() }
 func (*keeper) findProgram(_, _, _ string) (string, error)        { return "", noNamespacesError() }
-func (*keeper) mountVolume(layer, string) error                   { return noNamespacesError() }
-func (*keeper) lendVolume(string, *keeper, string) error          { return noNamespacesError() }
-func (*keeper) unmount(string) error                              { return noNamespacesError() }
+func startViewKeeper(context.Context, Options) (*keeper, error)   { return nil, noNamespacesError() }
+func (*keeper) memoryKeepsAttributes(string) (bool, error)        { return false, noNamespacesError() }
+func (*keeper) mountVolume(_ Volume, _, _ string) (bool, error)   { return false, noNamespacesError() }
+func (*keeper) lend(string, *keeper, string) error                { return noNamespacesError() }
+func (*keeper) fromOutside(path string) string                    { return path }

@@ -32,6 +32,8 @@ type Options struct {
 	Routes Routes
 	// Image is nil unless the program comes from an image. See [Namespace.Root].
 	Image *Image
+	// Folders is for a program of this machine.
+	Folders Folders
 }
 
 // Namespace is the network of one instance. It is safe for concurrent use.

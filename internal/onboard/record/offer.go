@@ -198,6 +198,9 @@ func (o *offer) DialLike(ctx context.Context, a isolate.Attempt) (net.Conn, erro
 	return o.app.DialLike(ctx, a)
 }
 
+// Folders implements [capture.Overlaid].
+func (o *offer) Folders() isolate.Folders { return o.app.Folders() }
+
 // CountChanges implements [capture.Service].
 func (o *offer) CountChanges() int { return o.app.CountChanges() }
 

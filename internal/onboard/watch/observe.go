@@ -190,7 +190,7 @@ func (w *Watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 			stop(ErrStopped)
 		}
 	}()
-	w.dotenvOpens = fileopens.Watch(w.DotenvPaths)
+	w.dotenvOpens = fileopens.Watch(live.Folders().FromOutside(w.DotenvPaths))
 	err := w.watch(watching)
 	w.FinishDotenvReaders()
 	// A web framework may log its exception only after it has sent the answer.

@@ -76,7 +76,7 @@ func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.S
 		Target: target, Stack: st, Guard: s.Guard, SelfCommand: s.RoleCommand, LogsDir: s.Dir + "/logs-" + number, ConfigFilesDir: s.Dir + "/files-" + number,
 		Ports: s.ports, UsualCommitStyle: shared.UsualCommitStyle, Login: shared.Login, StartMonitor: shared.StartMonitor, PoolerObstacles: shared.PoolerObstacles, ClockChoice: shared.ClockChoice,
 		SharedSchema: shared.SharedSchema, ClassArchives: s.classArchives, Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
-		CannotConnect: symptom.CannotConnect, Log: s.Options.Stack.Log,
+		CannotConnect: symptom.CannotConnect, Log: s.Options.Stack.Log, Warn: s.Warn,
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"runtime"
 	"slices"
@@ -84,6 +85,8 @@ type Session struct {
 	// Dir holds the servers' data and the trials' logs.
 	Dir    string
 	Engine *LazyEngine
+	// Warn is that of [trial.Config]. Each job may call it with the same text.
+	Warn func(text string)
 
 	// startStack starts the database server and the broker for one more job. If brokerKind is empty, the
 	// session's options choose the kind of broker.
@@ -122,6 +125,7 @@ func Open(ctx context.Context, o Options) (s *Session, err error) {
 		}
 	}
 	s = &Session{Options: o, Engine: &LazyEngine{}, spares: &spareStacks{}, ports: trial.NewPortPool(), builds: &buildCache{succeededBuildKeys: map[string]bool{}}}
+	s.Warn = func(text string) { cmp.Or(o.Stack.Log, slog.Default()).Warn(text) }
 	s.containers, s.serverImages = trial.NewContainers(s.Engine.Connect), &serverImages{resultByName: map[string]openedImage{}}
 	defer func() {
 		if err != nil {

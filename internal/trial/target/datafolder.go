@@ -3,125 +3,82 @@ package target
 import (
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/host/filetree"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 )
 
 // dataDir returns the value of {{.Data}}. The schema step and all trials of a job have the same path, one after another, so
 // a path that the schema has stored in a row or in a file stays true.
 func (l *Launcher) dataDir() string { return filepath.Join(l.ConfigFilesDir, "data") }
 
-// schemaDataDir returns the folder that keeps what the schema step wrote, as the template database keeps its rows.
-func (l *Launcher) schemaDataDir() string { return filepath.Join(l.ConfigFilesDir, "data-of-schema") }
+func (l *Launcher) dataFiles() *filetree.Tree {
+	if l.data == nil {
+		l.data = &filetree.Tree{Path: l.dataDir()}
+	}
+	return l.data
+}
 
-// keepDataOf runs the schema step with an empty data folder, and keeps what it writes there.
+// keepDataOf runs the schema step with an empty data folder, and keeps the files that it writes, as the template database keeps its rows.
 func (l *Launcher) keepDataOf(createSchema func() error) (err error) {
 	defer func() { err = errors.Join(err, l.RemoveDataFolder()) }()
-	if err := errors.Join(removeFolder(l.schemaDataDir()), l.CreateDataFolder()); err != nil {
+	l.schemaFiles = SavedFiles{}
+	if err := l.CreateDataFolder(); err != nil {
 		return err
 	}
 	if err := createSchema(); err != nil {
 		return err
 	}
-	if l.volumes != nil {
-		if err := l.volumes.Keep(); err != nil {
-			return err
+	if l.schemaFiles.data, err = l.dataFiles().Save(nil); err != nil {
+		return fmt.Errorf("the data folder: %w", err)
+	}
+	l.schemaFiles.volumes, err = l.overlays.save(l.overlays.inUse(), filetree.IsCache)
+	return err
+}
+
+// filesForOtherJobs returns all that the schema step has written to the overlays. It may have generated code, so the caches count too.
+func (l *Launcher) filesForOtherJobs() (savedVolumes, error) {
+	if entries, _ := os.ReadDir(l.dataDir()); len(entries) > 0 {
+		return nil, errors.New("rows may name data files by their paths, which belong to one job")
+	}
+	if l.overlays.isHeld() {
+		if changes, err := l.overlays.save(l.overlays.inUse(), isOutsideState); err != nil || changes.hasChanges() {
+			return nil, errors.Join(errors.New("the overlays may have the files of a test command too"), err)
 		}
 	}
-	if !l.HasDataFiles() {
-		return nil
-	}
-	return copyFolder(l.dataDir(), l.schemaDataDir())
+	return l.overlays.save(l.overlays.inUse(), nil)
 }
 
-// HasDataFiles reports whether the target has written to its data folder, or may have written to a volume.
-func (l *Launcher) HasDataFiles() bool {
-	entries, _ := os.ReadDir(l.dataDir())
-	return len(entries) > 0 || l.usesVolumes()
-}
-
-// CreateDataFolder gives a trial a data folder and volumes with what the schema step wrote, and nothing else.
+// CreateDataFolder gives a trial the files that the schema step wrote. Of earlier trials, only the caches in the overlays stay.
 func (l *Launcher) CreateDataFolder() error {
 	if err := l.RemoveDataFolder(); err != nil {
 		return err
 	}
-	if l.volumes != nil {
-		if err := l.volumes.Reset(); err != nil {
-			return err
-		}
-	}
-	if _, err := os.Stat(l.schemaDataDir()); !errors.Is(err, fs.ErrNotExist) {
-		return copyFolder(l.schemaDataDir(), l.dataDir())
-	}
-	if err := os.MkdirAll(l.dataDir(), 0o700); err != nil {
+	if err := errors.Join(os.MkdirAll(l.dataDir(), 0o700), l.dataFiles().Restore(l.schemaFiles.data, nil)); err != nil {
 		return fmt.Errorf("make the data folder: %w", err)
 	}
-	return nil
+	return l.overlays.restoreUnlessHeld(l.overlays.inUse(), l.schemaFiles.volumes, filetree.IsCache)
 }
 
-// RemoveDataFolder removes the data folder. The trial's processes must have ended.
-func (l *Launcher) RemoveDataFolder() error { return removeFolder(l.dataDir()) }
-
-// removeFolder also removes the folders that a program has made read-only.
-func removeFolder(dir string) error {
-	if os.RemoveAll(dir) == nil {
-		return nil
+// restoreUnlessHeld spares the overlays of a test command that outlives a start of the service, because it still needs its files.
+func (o *overlays) restoreUnlessHeld(volumes []isolate.Volume, saved savedVolumes, isLeftOut filetree.Filter) error {
+	if o.isHeld() {
+		volumes, saved = slices.DeleteFunc(volumes, func(v isolate.Volume) bool { return slices.Contains(o.Overlaid, v.Name) }), maps.Clone(saved)
+		maps.DeleteFunc(saved, func(name string, _ savedVolume) bool { return slices.Contains(o.Overlaid, name) })
 	}
-	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() {
-			_ = os.Chmod(path, 0o700) // the removal reports what is still in its way
-		}
-		return nil
-	})
-	if err := os.RemoveAll(dir); err != nil {
+	return o.restore(volumes, saved, isLeftOut)
+}
+
+func (o *overlays) isHeld() bool { return o != nil && o.Volumes.IsHeld() }
+
+// RemoveDataFolder removes the data folder. The trial's processes must have ended.
+func (l *Launcher) RemoveDataFolder() error {
+	if err := filetree.Remove(l.dataDir()); err != nil {
 		return fmt.Errorf("remove the data folder: %w", err)
 	}
 	return nil
-}
-
-// copyFolder keeps the permissions, unlike [os.CopyFS], because programs refuse a key that others can read. It leaves out
-// sockets and pipes, whose processes have ended.
-func copyFolder(from, to string) error {
-	err := fs.WalkDir(os.DirFS(from), ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		info, err := entry.Info()
-		if err != nil {
-			return err
-		}
-		switch source, target := filepath.Join(from, name), filepath.Join(to, name); {
-		case info.IsDir():
-			return os.Mkdir(target, info.Mode().Perm()|0o700)
-		case info.Mode().IsRegular():
-			return copyFile(source, target, info)
-		case info.Mode()&fs.ModeSymlink != 0:
-			link, err := os.Readlink(source)
-			if err != nil {
-				return err
-			}
-			return os.Symlink(link, target)
-		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("copy the data folder: %w", err)
-	}
-	return nil
-}
-
-func copyFile(from, to string, info fs.FileInfo) error {
-	source, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer source.Close()
-	target, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, info.Mode().Perm())
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(target, source)
-	return errors.Join(err, target.Close(), os.Chtimes(to, info.ModTime(), info.ModTime()))
 }

@@ -117,7 +117,7 @@ func (p *imageProcess) volumes() map[string]isolate.Volume {
 	for target, source := range p.config.Mounts {
 		// A socket, such as the engine's, would let the program act on the user's own things.
 		if info, err := os.Stat(source); err != nil || info.IsDir() || info.Mode().IsRegular() {
-			volumeByTarget[path.Clean(target)] = isolate.Volume{Name: source, Root: "/", Path: source}
+			volumeByTarget[path.Clean(target)] = isolate.VolumeOf(append(realPaths(source), source)[0])
 		}
 	}
 	nameByTarget := map[string]string{}
@@ -127,16 +127,12 @@ func (p *imageProcess) volumes() map[string]isolate.Volume {
 	maps.Copy(nameByTarget, manifest.DeploymentOf(p.config).VolumeByTarget)
 	for _, target := range slices.Sorted(maps.Keys(nameByTarget)) {
 		// The image's own overlay serves as an anonymous volume, unless a mount hides that part of it.
-		name, isHidden := nameByTarget[target], isBelowAny(target, volumeByTarget)
+		name, isHidden := nameByTarget[target], isBelowAny(target, slices.Collect(maps.Keys(volumeByTarget)))
 		if _, isTaken := volumeByTarget[target]; !isTaken && (name != "" || isHidden) {
 			volumeByTarget[target] = isolate.Volume{Name: cmp.Or(name, p.hostname+":"+target), Root: p.image.folder.Path, Path: target}
 		}
 	}
 	return volumeByTarget
-}
-
-func isBelowAny(name string, volumeByTarget map[string]isolate.Volume) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(volumeByTarget)), func(target string) bool { return strings.HasPrefix(name, target+"/") })
 }
 
 // OriginsDir is the folder for the journals of the lines of code. A process in an image sees it at the same path.
@@ -155,7 +151,7 @@ func (p *imageProcess) options(l *Launcher) (*isolate.Image, error) {
 	p.sharedByTarget[l.OriginsDir()] = l.OriginsDir()
 	return &isolate.Image{
 		Folder: p.image.folder.Path, Layer: layer, Hostname: p.hostname, UID: p.user.UID, GID: p.user.GID, Groups: p.user.Groups,
-		SharedByTarget: p.sharedByTarget, VolumeByTarget: p.volumes(), Volumes: l.volumes,
+		SharedByTarget: p.sharedByTarget, VolumeByTarget: p.volumes(), Volumes: l.overlays.Volumes,
 	}, nil
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"runtime"
 	"sync"
 	"time"
@@ -122,8 +121,8 @@ func (c *Containers) Close() (err error) {
 	return err
 }
 
-// containersByKey returns the containers of the roles, the side services and the migrations, by their keys in the manifest.
-func (l *Launcher) containersByKey() map[string]targets.Container {
+// processesByKey returns the roles, the side services and the migrations, by their keys in the manifest.
+func (l *Launcher) processesByKey() map[string]targets.Process {
 	processes := map[string]targets.Process{"schema": manifest.MigrationOf(l.Target.Schema)}
 	for _, role := range l.TestedRoles() {
 		processes[role] = l.Target.Process(role)
@@ -136,8 +135,12 @@ func (l *Launcher) containersByKey() map[string]targets.Container {
 			processes[c.SchemaKey()] = manifest.MigrationOf(c.Database.Schema)
 		}
 	}
+	return processes
+}
+
+func (l *Launcher) containersByKey() map[string]targets.Container {
 	containers := map[string]targets.Container{}
-	for key, p := range processes {
+	for key, p := range l.processesByKey() {
 		if p.InContainer() {
 			containers[key] = p.Container
 		}
@@ -145,26 +148,25 @@ func (l *Launcher) containersByKey() map[string]targets.Container {
 	return containers
 }
 
-// openVolumes gives the job empty volumes, and closes those of the job that had its servers before.
-func (l *Launcher) openVolumes(ctx context.Context) (err error) {
-	if !l.Target.Unpack || len(l.containersByKey()) == 0 {
-		return nil
+// volumesAt replaces the volumes in a folder with new ones, unless a test command still holds them.
+func (c *Containers) volumesAt(dir string, open func(dir string) (*isolate.Volumes, error)) (*isolate.Volumes, error) {
+	if c == nil { // the guard ends their keeper
+		return open(dir)
 	}
-	store, dir := &l.Containers.store, filepath.Join(l.ConfigFilesDir, "volumes")
-	store.mu.Lock()
-	defer store.mu.Unlock()
-	if earlier := store.volumesByDir[dir]; earlier != nil {
-		if err := earlier.Close(); err != nil {
-			return err
+	c.store.mu.Lock()
+	defer c.store.mu.Unlock()
+	if earlier := c.store.volumesByDir[dir]; earlier != nil {
+		if earlier.IsHeld() {
+			return earlier, nil
 		}
-		delete(store.volumesByDir, dir)
+		delete(c.store.volumesByDir, dir)
+		if err := earlier.Close(); err != nil {
+			return nil, err
+		}
 	}
-	if l.volumes, err = isolate.OpenVolumes(ctx, l.SelfCommand, l.Guard, dir); err != nil {
-		return fmt.Errorf("prepare the volumes of the images: %w", err)
+	volumes, err := open(dir)
+	if err == nil {
+		c.store.volumesByDir[dir] = volumes
 	}
-	store.volumesByDir[dir] = l.volumes
-	return nil
+	return volumes, err
 }
-
-// usesVolumes reports whether a process of this trial, or of the schema step, may have written to a volume.
-func (l *Launcher) usesVolumes() bool { return l.volumes != nil && l.volumes.IsInUse() }

@@ -134,6 +134,11 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 	if err := s.openNamespace(ctx, routes, spec); err != nil {
 		return err
 	}
+	if s.image != nil {
+		for _, volume := range s.image.volumes() {
+			l.overlays.isOfRole.Store(volume.Name, true)
+		}
+	}
 	s.board.WatchBacklog(s.namespace.Backlog())
 	return nil
 }
@@ -144,7 +149,7 @@ func (s *isolation) openNamespace(ctx context.Context, routes isolate.Routes, sp
 	if err != nil {
 		return err
 	}
-	if s.namespace, err = isolate.Open(ctx, isolate.Options{SelfCommand: l.SelfCommand, Guard: l.Guard, Port: s.port, Routes: routes, Image: image}); err != nil {
+	if s.namespace, err = isolate.Open(ctx, isolate.Options{SelfCommand: l.SelfCommand, Guard: l.Guard, Port: s.port, Routes: routes, Image: image, Folders: l.Folders()}); err != nil {
 		return fmt.Errorf("isolate %s: %w", spec.Name, err)
 	}
 	spec.Launch, spec.Env = s.namespace.Launch, slices.DeleteFunc(spec.Env, isInheritedProxySetting)

@@ -17,8 +17,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/clock"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/filetree"
 	"github.com/outboxtest/outboxtest/internal/host/goclock"
-	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
@@ -49,6 +49,7 @@ type Launcher struct {
 	SharedSchema            *SharedSchema
 	ClassArchives           *jvm.Cache
 	Log                     *slog.Logger
+	Warn                    func(text string)
 	// Secrets are the target's own. They are masked in all that its processes write.
 	Secrets []string
 	// Clock is the clock of the current trial's processes. It is nil for the real clock.
@@ -60,7 +61,9 @@ type Launcher struct {
 	schemaSlots   []database.LogicalSlot // set by Prepare
 	authority     *authority.Authority   // set by Prepare if the manifest has tls
 	trustDir      string                 // the folder with its certificate
-	volumes       *isolate.Volumes       // set by Prepare if a process runs from an image
+	overlays      *overlays              // set by Prepare if the target is isolated
+	schemaFiles   SavedFiles             // set by Prepare
+	data          *filetree.Tree         // see dataFiles
 
 	goLinkStepByRole map[string]*goclock.LinkStep // set by PutGoRunOnClock
 }
@@ -82,7 +85,7 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 	if err := l.PrepareImages(ctx); err != nil {
 		return err
 	}
-	if err := l.openVolumes(ctx); err != nil {
+	if err := l.openOverlays(ctx); err != nil {
 		return err
 	}
 	if db, keepsLogins := l.Stack.Database.(database.LoginKeeper); keepsLogins {

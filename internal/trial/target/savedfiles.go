@@ -3,89 +3,103 @@ package target
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
-	"time"
+
+	"github.com/outboxtest/outboxtest/internal/host/filetree"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 )
 
-// SavedFiles holds the content of a data folder. It never changes.
-type SavedFiles struct{ byName map[string]*savedFile }
-
-type savedFile struct {
-	info   fs.FileInfo
-	readAt time.Time
-	// content is, for a link, the path to which it leads.
-	content string
+// SavedFiles holds the content of a data folder, and the changes in the overlays. It never changes.
+type SavedFiles struct {
+	data    filetree.Snapshot
+	volumes savedVolumes
 }
 
-// isCurrent does not trust the time of a file that had just been written, because a second write may get the same time.
-func (f *savedFile) isCurrent(info fs.FileInfo) bool {
-	const timePrecision = 20 * time.Millisecond
-	if f == nil || !os.SameFile(f.info, info) || f.readAt.Sub(info.ModTime()).Abs() < timePrecision {
-		return false
+// savedVolumes is by the volumes' names.
+type savedVolumes map[string]savedVolume
+
+type savedVolume struct {
+	isolate.Volume
+	files filetree.Snapshot
+}
+
+func isOutsideState(i filetree.Item) bool { return filetree.IsOfProcess(i) || filetree.IsCache(i) }
+
+// SaveFiles copies the data folder, and what the roles have changed in the user's folders and in their volumes. It leaves out caches
+// and logs. The result shares unchanged content with all earlier ones, so it does not need the last.
+func (l *Launcher) SaveFiles(SavedFiles) (saved SavedFiles, err error) {
+	if saved.data, err = l.dataFiles().Save(nil); err != nil {
+		return SavedFiles{}, fmt.Errorf("the data folder: %w", err)
 	}
-	return f.info.ModTime().Equal(info.ModTime()) && f.info.Size() == info.Size() && f.info.Mode() == info.Mode()
+	saved.volumes, err = l.overlays.save(l.overlays.ofRoles(), isOutsideState)
+	return saved, err
 }
 
-// SaveFiles copies the data folder. The result shares unchanged files with last.
-func (l *Launcher) SaveFiles(last SavedFiles) (SavedFiles, error) {
-	saved := SavedFiles{map[string]*savedFile{}}
-	err := fs.WalkDir(os.DirFS(l.dataDir()), ".", func(name string, _ fs.DirEntry, err error) error {
-		if err == nil {
-			saved.byName[name], err = saveFile(filepath.Join(l.dataDir(), name), last.byName[name])
+// RestoreFiles puts saved files back, also under running processes. It writes only what differs, and leaves their sockets and caches.
+func (l *Launcher) RestoreFiles(saved SavedFiles) error {
+	if err := errors.Join(os.MkdirAll(l.dataDir(), 0o700), l.dataFiles().Restore(saved.data, filetree.IsSocketOrPipe)); err != nil {
+		return fmt.Errorf("the data folder: %w", err)
+	}
+	return l.overlays.restore(l.overlays.ofRoles(), saved.volumes, isOutsideState)
+}
+
+// inUse returns nil for a target that is not isolated.
+func (o *overlays) inUse() []isolate.Volume {
+	if o == nil {
+		return nil
+	}
+	return o.Volumes.InUse()
+}
+
+func (o *overlays) ofRoles() (list []isolate.Volume) {
+	for _, volume := range o.inUse() {
+		if _, isOfRole := o.isOfRole.Load(volume.Name); isOfRole {
+			list = append(list, volume)
 		}
-		if errors.Is(err, fs.ErrNotExist) { // the target has just removed it
-			delete(saved.byName, name)
-			return nil
+	}
+	return list
+}
+
+func (o *overlays) save(volumes []isolate.Volume, isLeftOut filetree.Filter) (savedVolumes, error) {
+	saved := savedVolumes{}
+	for _, volume := range volumes {
+		tree, err := o.Volumes.Files(volume)
+		if err != nil {
+			return nil, err
 		}
-		return err
-	})
-	if err != nil {
-		return SavedFiles{}, fmt.Errorf("save the data folder: %w", err)
+		files, err := tree.Save(isLeftOut)
+		if err != nil {
+			return nil, fmt.Errorf("the overlay of %s: %w", volume.Path, err)
+		}
+		saved[volume.Name] = savedVolume{volume, files}
 	}
 	return saved, nil
 }
 
-func saveFile(path string, last *savedFile) (_ *savedFile, err error) {
-	f := &savedFile{readAt: time.Now()}
-	if f.info, err = os.Lstat(path); err != nil || last.isCurrent(f.info) {
-		return last, err
+// restore drops all changes from those of the volumes that were not saved. It also mounts the saved ones that nobody has used yet.
+func (o *overlays) restore(volumes []isolate.Volume, saved savedVolumes, isLeftOut filetree.Filter) error {
+	if o == nil {
+		return nil
 	}
-	switch mode := f.info.Mode(); {
-	case mode.IsRegular():
-		var content []byte
-		content, err = os.ReadFile(path)
-		f.content = string(content)
-	case mode&fs.ModeSymlink != 0:
-		f.content, err = os.Readlink(path)
+	wanted := savedVolumes{}
+	for _, volume := range volumes {
+		wanted[volume.Name] = savedVolume{Volume: volume}
 	}
-	return f, err
-}
-
-// RestoreFiles replaces the data folder. It leaves out sockets and pipes, as [copyFolder] does.
-func (l *Launcher) RestoreFiles(saved SavedFiles) error {
-	if err := errors.Join(l.RemoveDataFolder(), os.MkdirAll(l.dataDir(), 0o700)); err != nil {
-		return err
-	}
-	for _, name := range slices.Sorted(maps.Keys(saved.byName)) { // a folder comes before its files
-		if err := saved.byName[name].writeTo(filepath.Join(l.dataDir(), name)); err != nil {
-			return fmt.Errorf("restore the data folder: %w", err)
+	maps.Copy(wanted, saved)
+	for _, volume := range wanted {
+		tree, err := o.Volumes.Files(volume.Volume)
+		if err == nil {
+			err = tree.Restore(volume.files, isLeftOut)
+		}
+		if err != nil {
+			return fmt.Errorf("the overlay of %s: %w", volume.Path, err)
 		}
 	}
 	return nil
 }
 
-func (f *savedFile) writeTo(path string) error {
-	switch mode := f.info.Mode(); {
-	case mode.IsDir():
-		return os.MkdirAll(path, mode.Perm()|0o700)
-	case mode.IsRegular():
-		return errors.Join(os.WriteFile(path, []byte(f.content), mode.Perm()), os.Chtimes(path, f.info.ModTime(), f.info.ModTime()))
-	case mode&fs.ModeSymlink != 0:
-		return os.Symlink(f.content, path)
-	}
-	return nil
+func (saved savedVolumes) hasChanges() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(saved)), func(v savedVolume) bool { return !v.files.IsEmpty() })
 }

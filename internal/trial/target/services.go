@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/targets"
@@ -43,6 +44,8 @@ type sideService struct {
 	isReady bool
 	// forwarders leads from addr to a service that runs from an image.
 	forwarders forwarders
+	// view is nil unless the service is a program of this machine, beside isolated roles.
+	view *isolate.View
 }
 
 // StartServices starts the target's side services for a group, and waits until they are ready. It does nothing if the
@@ -144,7 +147,7 @@ func (l *Launcher) configureService(ctx context.Context, all *sideServices, s *s
 	in.Spec.Env = append(in.Spec.Env, manifest.EnvPort+"="+in.Addresses.Port)
 	err = expandCommand(&in.Spec, key+".start", p.Start, key+".env", p.Env, in.Addresses)
 	in.Spec.Env = l.Clock.Env(in.Spec.Env)
-	return err
+	return cmp.Or(err, l.showOverlaysTo(ctx, s))
 }
 
 func (s *sideService) start(ctx context.Context) error {
@@ -245,7 +248,7 @@ func (all *sideServices) stop() (err error) {
 			err = errors.Join(err, s.process.Kill())
 		}
 		s.forwarders.close()
-		if err = errors.Join(err, s.instance.releasePort(), s.instance.isolation.close()); s.instance.container != nil {
+		if err = errors.Join(err, s.instance.releasePort(), s.instance.isolation.close(), s.view.Close()); s.instance.container != nil {
 			containers = append(containers, s.instance.container)
 		}
 	}

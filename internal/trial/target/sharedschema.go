@@ -19,6 +19,7 @@ type SharedSchema struct {
 	first sync.Once
 	dump  *database.Dump // nil if each job runs the step
 	slots []database.LogicalSlot
+	files savedVolumes
 }
 
 // createSharedSchema is [Launcher.createSchema] for the main database.
@@ -31,14 +32,11 @@ func (l *Launcher) createSharedSchema(ctx context.Context, session database.Sess
 	shared.first.Do(func() {
 		begin := time.Now()
 		isFirst, err = true, l.createSchema(ctx, session)
-		// Rows may name data files by their paths, which belong to one job.
-		if err != nil || time.Since(begin) < SlowSchemaTime || l.HasDataFiles() {
+		if err != nil || time.Since(begin) < SlowSchemaTime {
 			return
 		}
-		if dump, err := l.Stack.Database.Dump(ctx, name, filepath.Join(l.ConfigFilesDir, "schema.sql")); err != nil {
+		if err := shared.keep(ctx, l, name); err != nil {
 			l.Log.Debug("each job runs the schema step", "why", err)
-		} else {
-			shared.dump, shared.slots = dump, l.schemaSlots
 		}
 	})
 	if isFirst {
@@ -47,19 +45,33 @@ func (l *Launcher) createSharedSchema(ctx context.Context, session database.Sess
 	if shared.dump != nil {
 		if err = l.Stack.Database.Restore(ctx, name, shared.dump); err == nil {
 			l.schemaSlots = shared.slots
-			return nil
+			return l.overlays.restoreUnlessHeld(nil, shared.files, nil)
 		}
 		l.Log.Debug("this job runs the schema step again", "why", err)
 	}
 	return l.createSchema(ctx, session)
 }
 
+func (shared *SharedSchema) keep(ctx context.Context, l *Launcher, databaseName string) (err error) {
+	if shared.files, err = l.filesForOtherJobs(); err != nil {
+		return err
+	}
+	dump, err := l.Stack.Database.Dump(ctx, databaseName, filepath.Join(l.ConfigFilesDir, "schema.sql"))
+	if err == nil {
+		shared.dump, shared.slots = dump, l.schemaSlots
+	}
+	return err
+}
+
 // DumpAsSchema returns a schema step that has already run, and whose result is the database as it is now.
 func (l *Launcher) DumpAsSchema(ctx context.Context, name string) (_ *SharedSchema, err error) {
-	if l.hasSchemaProgram() || l.HasDataFiles() || l.HasDumpOnDisk() {
-		return nil, errors.New("the target has a migration, a data file or a large dump")
+	if l.hasSchemaProgram() || l.HasDumpOnDisk() {
+		return nil, errors.New("the target has a migration or a large dump")
 	}
 	shared := &SharedSchema{}
+	if shared.files, err = l.filesForOtherJobs(); err != nil {
+		return nil, err
+	}
 	shared.first.Do(func() {
 		shared.dump, err = l.Stack.Database.Dump(ctx, name, filepath.Join(l.ConfigFilesDir, name+".sql"))
 	})

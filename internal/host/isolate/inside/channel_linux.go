@@ -27,22 +27,25 @@ type Request struct {
 	// WithholdsCapabilities takes the place of Prepare in a keeper without a network. Its programs then inherit none.
 	WithholdsCapabilities bool
 
-	// These are for the keeper of the volumes. Lend is the path of a mount, of which the reply has a detached copy.
-	Volume        *VolumeRequest
-	Lend, Unmount string
+	// Lend is a path, of which the reply has a detached mount.
+	Lend string
+
+	// These are for the keeper of the volumes. ProbeMemory is an empty folder.
+	Volume      *VolumeRequest
+	ProbeMemory string
 }
 
 // ImageRequest mounts an overlay of Folder in Layer. It comes before the PrepareRequest, and so do its AttachRequests.
 type ImageRequest struct{ Folder, Layer, Hostname string }
 
-// AttachRequest mounts something in the image. It comes with a detached mount, unless Source names a path of this machine.
+// AttachRequest mounts something in the image, or else in the namespace. It comes with a detached mount, unless Source names a path of this machine.
 type AttachRequest struct{ Source, Target string }
 
 // FindRequest asks for the path of a program in the image.
 type FindRequest struct{ Program, Dir, SearchPath string }
 
-// VolumeRequest mounts an overlay of Path below Root in Layer. It begins with the changes in EarlierLayer, unless that is empty.
-type VolumeRequest struct{ Layer, EarlierLayer, Root, Path string }
+// VolumeRequest mounts an overlay of Path below Root in Layer. Disk is empty, or a folder that takes the changes in place of memory.
+type VolumeRequest struct{ Layer, Disk, Root, Path string }
 
 // PrepareRequest comes before the first socket and the first program.
 type PrepareRequest struct{ OwnPort int }
@@ -65,6 +68,8 @@ type Reply struct {
 	PID              int
 	HasIPv6, UsesNAT bool
 	Path             string
+	// IsFile answers a VolumeRequest, and KeepsAttributes answers ProbeMemory.
+	IsFile, KeepsAttributes bool
 	// FailedStep is empty if the request succeeded.
 	FailedStep Step
 	Failure    string
@@ -78,7 +83,7 @@ type Step string
 const (
 	StepUnshare  Step = "create a user namespace"
 	StepMount    Step = "mount files in a namespace"
-	StepImage    Step = "give an image its files"
+	StepOverlay  Step = "mount an overlay"
 	StepNetwork  Step = "configure the network of a namespace"
 	StepRedirect Step = "redirect connections with nftables"
 	StepSocket   Step = "create a socket in the namespace"

@@ -16,3 +16,15 @@ const NoTproxyEnvVar = "OUTBOXTEST_NO_TPROXY"
 
 // DirectMark is the mark of a socket whose connections are not redirected, in a namespace that uses NAT.
 const DirectMark = 1
+
+// MergedIn returns the path at which a layer shows its source with the changes.
+func MergedIn(layer string) string { return layer + "/merged" }
+
+// ChangesIn returns the upper folder of a layer's overlay.
+func ChangesIn(layer string) string { return layer + "/changes" }
+
+// SourceIn returns the path at which the layer of a volume shows its source alone.
+func SourceIn(layer string) string { return layer + "/source" }
+
+// OnlyFile follows [MergedIn] and [SourceIn] if the volume is a file. Such a volume is a copy, and no overlay.
+const OnlyFile = "/file"

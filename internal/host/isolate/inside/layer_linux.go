@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -13,27 +12,21 @@ import (
 // A layer is an empty folder, on which the keeper mounts a file system in memory. That takes all changes to an image or to a volume.
 // The kernel frees it with the last process that uses it, so no kill leaves anything behind.
 
-// MergedIn returns the path at which a layer shows its source with the changes.
-func MergedIn(layer string) string { return layer + "/merged" }
-
-func changesIn(layer string) string { return layer + "/changes" }
-
 func mountMemory(layer string) error {
 	return withPath(layer, unix.Mount("outboxtest", layer, "tmpfs", unix.MS_NOSUID, "mode=755"))
 }
 
-// mountOverlay takes the folders that shine through, the uppermost first.
-func mountOverlay(layer string, sources ...string) error {
-	changes, work := changesIn(layer), layer+"/work"
+func mountOverlay(layer, source string) error {
+	changes, work := ChangesIn(layer), layer+"/work"
 	if err := cmp.Or(os.Mkdir(changes, 0o755), os.Mkdir(work, 0o755), os.Mkdir(MergedIn(layer), 0o755)); err != nil {
 		return err
 	}
-	if err := copyAttributes(sources[0], changes); err != nil {
+	if err := copyAttributes(source, changes); err != nil {
 		return err
 	}
 	// Descriptors stand for the folders, because a path may have a comma or a colon.
 	var names []string
-	for _, folder := range append([]string{changes, work}, sources...) {
+	for _, folder := range []string{changes, work, source} {
 		fd, err := openRoot(folder)
 		if err != nil {
 			return err
@@ -41,7 +34,7 @@ func mountOverlay(layer string, sources ...string) error {
 		defer CloseAll([]int{int(fd)})
 		names = append(names, pathOfDescriptor(int(fd)))
 	}
-	options := "userxattr,upperdir=" + names[0] + ",workdir=" + names[1] + ",lowerdir=" + strings.Join(names[2:], ":")
+	options := "userxattr,upperdir=" + names[0] + ",workdir=" + names[1] + ",lowerdir=" + names[2]
 	return withPath("an overlay", unix.Mount("outboxtest", MergedIn(layer), "overlay", unix.MS_NOSUID, options))
 }
 
@@ -55,37 +48,59 @@ func copyAttributes(from, to string) error {
 }
 
 // mountVolume fills a layer with a folder or a file. A missing source gives an empty folder.
-func mountVolume(q VolumeRequest) error {
+func mountVolume(q VolumeRequest) (isFile bool, _ error) {
 	r, err := openRoot(q.Root)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer CloseAll([]int{int(r)})
+	if err := prepareLayerOfVolume(q); err != nil {
+		return false, err
+	}
+	fd, err := r.open(q.Path, unix.O_PATH)
+	if errors.Is(err, unix.ENOENT) {
+		return false, mountOverlay(q.Layer, SourceIn(q.Layer))
+	} else if err != nil {
+		return false, withPath(q.Path, err)
+	}
+	defer CloseAll([]int{fd})
+	source := pathOfDescriptor(fd)
+	if info, err := os.Stat(source); err != nil {
+		return false, err
+	} else if !info.IsDir() {
+		return true, withPath(q.Path, cmp.Or(os.Mkdir(MergedIn(q.Layer), 0o755), copyFile(source, MergedIn(q.Layer)+OnlyFile), copyFile(source, SourceIn(q.Layer)+OnlyFile)))
+	}
+	if err := unix.Mount(source, SourceIn(q.Layer), "", unix.MS_BIND, ""); errors.Is(err, unix.EINVAL) {
+		return false, withPath(q.Path, errors.New("another file system is mounted inside it"))
+	} else if err != nil {
+		return false, withPath(q.Path, err)
+	}
+	return false, withPath(q.Path, mountOverlay(q.Layer, source))
+}
+
+func prepareLayerOfVolume(q VolumeRequest) error {
 	if err := mountMemory(q.Layer); err != nil {
 		return err
 	}
-	source := q.Layer + "/empty"
-	if fd, err := r.open(q.Path, unix.O_PATH); err == nil {
-		defer CloseAll([]int{fd})
-		source = pathOfDescriptor(fd)
-	} else if !errors.Is(err, unix.ENOENT) {
-		return withPath(q.Path, err)
-	} else if err := os.Mkdir(source, 0o755); err != nil {
-		return err
+	if q.Disk != "" && keepsAttributes(q.Disk) {
+		if err := unix.Mount(q.Disk, q.Layer, "", unix.MS_BIND, ""); err != nil {
+			return withPath(q.Disk, err)
+		}
 	}
-	info, err := os.Stat(source)
-	switch {
-	case err != nil:
-		return err
-	case info.IsDir() && q.EarlierLayer != "":
-		return withPath(q.Path, mountOverlay(q.Layer, changesIn(q.EarlierLayer), source))
-	case info.IsDir():
-		return withPath(q.Path, mountOverlay(q.Layer, source))
-	case q.EarlierLayer != "":
-		source = MergedIn(q.EarlierLayer)
-	}
-	return withPath(q.Path, copyFile(source, MergedIn(q.Layer)))
+	return os.Mkdir(SourceIn(q.Layer), 0o755)
 }
+
+// keepsAttributes reports whether the folder's file system can hold all changes of an overlay.
+func keepsAttributes(dir string) bool {
+	var info unix.Statfs_t
+	if unix.Statfs(dir, &info) != nil || info.Type == unix.OVERLAYFS_SUPER_MAGIC {
+		return false
+	}
+	return unix.Setxattr(dir, "user.outboxtest", []byte("y"), 0) == nil
+}
+
+// memoryKeepsAttributes leaves an empty file system at the folder.
+func memoryKeepsAttributes(dir string) bool { return mountMemory(dir) == nil && keepsAttributes(dir) }
 
 func copyFile(from, to string) error {
 	source, err := os.Open(from)
@@ -99,12 +114,4 @@ func copyFile(from, to string) error {
 	}
 	_, err = io.Copy(target, source)
 	return cmp.Or(err, target.Close(), copyAttributes(from, to))
-}
-
-// unmount does nothing if nothing is mounted there.
-func unmount(name string) error {
-	if err := unix.Unmount(name, unix.MNT_DETACH); !errors.Is(err, unix.EINVAL) {
-		return withPath(name, err)
-	}
-	return nil
 }

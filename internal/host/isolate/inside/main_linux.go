@@ -70,7 +70,7 @@ func (k *keeper) answer(q Request, received []int) (r Reply, sent []int) {
 	case q.Image != nil:
 		k.image, err = mountImage(*q.Image)
 	case q.Attach != nil && len(received) == 1:
-		err = k.image.attach(received[0], q.Attach.Target)
+		err = k.attach(received[0], q.Attach.Target)
 	case q.Attach != nil:
 		err = k.image.bind(q.Attach.Source, q.Attach.Target)
 	case q.Find != nil:
@@ -80,17 +80,24 @@ func (k *keeper) answer(q Request, received []int) (r Reply, sent []int) {
 	case q.WithholdsCapabilities:
 		err = unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0)
 	case q.Volume != nil:
-		err = mountVolume(*q.Volume)
+		r.IsFile, err = mountVolume(*q.Volume)
 	case q.Lend != "":
 		sent = make([]int, 1)
 		sent[0], err = detachedCopyOf(q.Lend)
-	case q.Unmount != "":
-		err = unmount(q.Unmount)
+	case q.ProbeMemory != "":
+		r.KeepsAttributes = memoryKeepsAttributes(q.ProbeMemory)
 	}
 	if err != nil {
-		return FailedReply(StepImage, err), nil
+		return FailedReply(StepOverlay, err), nil
 	}
 	return r, sent
+}
+
+func (k *keeper) attach(mount int, target string) error {
+	if k.image != noImage {
+		return k.image.attach(mount, target)
+	}
+	return withPath(target, unix.MoveMount(mount, "", unix.AT_FDCWD, target, unix.MOVE_MOUNT_F_EMPTY_PATH))
 }
 
 func prepare(q PrepareRequest, hasImage bool) Reply {

@@ -13,20 +13,41 @@ import (
 
 // StartCommand starts a test command. If the service is isolated, the command gets a network in which each database and each broker
 // is the service's, because tests fill and empty them. All other connections lead where they would without it.
+// It also shares the service's overlays, because tests write files for the service and read those that it has written.
 func (p *Proxy) StartCommand(ctx context.Context, command proc.Spec, isIsolated bool, self isolate.SelfCommand) (_ *proc.Process, err error) {
 	if outer.IsInside() { // only the user's machine has the command, and there it cannot be isolated
 		return proc.Start(ctx, outer.OnHost(command))
 	}
-	if isIsolated && p.network == nil {
-		routes := isolate.Routes{DialAll: p.dialForCommand, AppPorts: p.listeningPorts()}
-		if p.network, err = isolate.Open(ctx, isolate.Options{SelfCommand: self, Guard: command.Guard, Routes: routes}); err != nil {
-			return nil, err
+	if !isIsolated {
+		return proc.Start(ctx, command)
+	}
+	if p.network != nil { // it may have the overlays of an earlier start
+		_ = p.network.Close() // the guard ends what is left
+	}
+	folders, routes := p.foldersOfService(), isolate.Routes{DialAll: p.dialForCommand, AppPorts: p.listeningPorts()}
+	if p.network, err = isolate.Open(ctx, isolate.Options{SelfCommand: self, Guard: command.Guard, Routes: routes, Folders: folders}); err != nil {
+		return nil, err
+	}
+	command.Launch = p.network.Launch
+	process, err := proc.Start(ctx, command)
+	if err == nil && folders.Volumes != nil {
+		folders.Volumes.HoldUntil(process.Done())
+	}
+	return process, err
+}
+
+// Overlaid is a [Service] that sees overlays in place of the user's folders.
+type Overlaid interface{ Folders() isolate.Folders }
+
+func (p *Proxy) foldersOfService() isolate.Folders {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.current != nil {
+		if s, isOverlaid := p.current.Service.(Overlaid); isOverlaid {
+			return s.Folders()
 		}
 	}
-	if isIsolated {
-		command.Launch = p.network.Launch
-	}
-	return proc.Start(ctx, command)
+	return isolate.Folders{}
 }
 
 func (p *Proxy) dialForCommand(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
