@@ -11,7 +11,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/incident"
@@ -124,7 +123,7 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 		return nil, err
 	}
 	options := o.sweepOptions()
-	options.Secrets = manifest.SecretsOf(target)
+	options.Secrets = s.servers().SecretsOf(target)
 	if target, options.LearnedKeys, err = watch.Complete(ctx, s.servers(), target); err != nil {
 		return nil, options.Secrets.MaskError(err)
 	}
@@ -152,7 +151,7 @@ func (s *Session) Examine(ctx context.Context, target targets.Target, o Options,
 		return Examination{}, err
 	}
 	options := o.sweepOptions()
-	options.Secrets = manifest.SecretsOf(target)
+	options.Secrets = s.servers().SecretsOf(target)
 	found, err := doctor.Examine(ctx, s.servers(), target, options, doctor.Jobs{Count: o.Jobs, CanAdd: o.mayAddJobs}, func(step Step) {
 		if onStep != nil {
 			onStep(secret.Masked(options.Secrets, step))

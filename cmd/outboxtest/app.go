@@ -33,7 +33,7 @@ type cliApp struct {
 	// files are the three standard streams, without masks or colours.
 	files [3]*os.File
 	outer outerChoice
-	// secrets are masked in both streams. Each manifest that is loaded adds its own.
+	// secrets are masked in both streams and in all results. Each manifest that is loaded adds its own, and so does each request that is played.
 	secrets secret.Set
 	// isInteractive is true if a person at a terminal can answer questions.
 	isInteractive bool
@@ -203,7 +203,9 @@ func (a *cliApp) withHarnessSession(ctx context.Context, o harness.Options, use 
 		a.progressMeter.ClearStatusLine()
 	}()
 	a.shutdownWaitMessage.Store("the running trials to stop")
-	session.Of(session.Handle(*s)).Warn = a.warnOnce()
+	servers := session.Of(session.Handle(*s))
+	servers.Warn = a.warnOnce()
+	servers.ShareSecrets(&a.secrets)
 	return use(s)
 }
 

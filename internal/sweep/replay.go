@@ -217,7 +217,7 @@ func keepReplayLogs(t triage.Trial, o Options) string {
 	}
 	err := os.MkdirAll(filepath.Dir(o.KeepLogsDir), 0o755)
 	if err == nil {
-		err = atomicfile.CopyFolder(o.KeepLogsDir, t.LogsDir)
+		err = atomicfile.CopyTexts(o.KeepLogsDir, t.LogsDir, o.Secrets.Mask)
 	}
 	if err != nil {
 		o.Log.Warn("the logs of a replay are not kept", "error", err)

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 )
 
 // temporaryFileSuffix is added to a file's name while the file is being written.
@@ -50,12 +51,17 @@ func writeBuffered(path string, write func(io.Writer) error) error {
 
 // CopyFolder copies a folder to a temporary name, and then renames the copy to path.
 func CopyFolder(path, from string) error {
+	return CopyTexts(path, from, func(text string) string { return text })
+}
+
+// CopyTexts is like [CopyFolder], and passes the content of each file through change.
+func CopyTexts(path, from string, change func(string) string) error {
 	if from == "" {
 		return &Error{path, errors.New("the folder to copy no longer exists")}
 	}
 	err := remove(path + temporaryFileSuffix)
 	if err == nil {
-		err = os.CopyFS(path+temporaryFileSuffix, os.DirFS(from))
+		err = copyChanged(path+temporaryFileSuffix, os.DirFS(from), change)
 	}
 	if err == nil {
 		err = remove(path)
@@ -67,6 +73,24 @@ func CopyFolder(path, from string) error {
 		return errors.Join(pathError(path, err), remove(path+temporaryFileSuffix))
 	}
 	return nil
+}
+
+func copyChanged(to string, from fs.FS, change func(string) string) error {
+	return fs.WalkDir(from, ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir():
+			return os.MkdirAll(filepath.Join(to, name), 0o777)
+		case !entry.Type().IsRegular():
+			return nil
+		}
+		content, err := fs.ReadFile(from, name)
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(filepath.Join(to, name), []byte(change(string(content))), 0o666)
+	})
 }
 
 func remove(path string) error {

@@ -17,7 +17,7 @@ import (
 
 // Learn finds the routes of a built target outside of a run. The function onProgress may be nil.
 func Learn(ctx context.Context, s *session.Session, t manifest.Target, onProgress func(sweep.Progress)) (sweep.Routes, error) {
-	o := sweep.Options{Progress: onProgress, Secrets: manifest.SecretsOf(t), Log: cmp.Or(s.Options.Stack.Log, slog.New(slog.DiscardHandler))}
+	o := sweep.Options{Progress: onProgress, Secrets: s.SecretsOf(t), Log: cmp.Or(s.Options.Stack.Log, slog.New(slog.DiscardHandler))}
 	r, err := s.NewRun(ctx, t, o, time.Now())
 	if err != nil {
 		return sweep.Routes{}, err

@@ -50,7 +50,12 @@ func (s source) playFile(ctx context.Context, app service) error {
 	var exchanges []har.Exchange
 	data, err := manifest.Folder(s.Dir).ReadFile(s.Requests.File)
 	if err == nil {
-		exchanges, err = har.Load(data, har.RevealFrom(os.DirFS(s.Dir)))
+		reveal := har.RevealFrom(os.DirFS(s.Dir))
+		exchanges, err = har.Load(data, func(name string) (string, error) {
+			value, err := reveal(name)
+			s.secrets.Add(name, value)
+			return value, err
+		})
 	}
 	if err != nil {
 		return errorOfRequests("correct that, or record again with outboxtest init --record --force", "requests.file %s: %v", s.Requests.File, err)
@@ -97,8 +102,11 @@ func (l *lastLines) add(line string) {
 	const maxLines, maxBytes = 2, 200
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if line = strings.TrimSpace(line); line != "" {
-		l.lines = append(l.lines[max(0, len(l.lines)-maxLines+1):], strings.ToValidUTF8(line[:min(len(line), maxBytes)], ""))
+	if line = strings.TrimSpace(line); len(line) > maxBytes {
+		line = line[:maxBytes] + "..." // the mark lets the beginning of a secret be masked
+	}
+	if line != "" {
+		l.lines = append(l.lines[max(0, len(l.lines)-maxLines+1):], strings.ToValidUTF8(line, ""))
 	}
 }
 

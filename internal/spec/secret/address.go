@@ -54,6 +54,5 @@ func isOpaque(value string) bool { return looksRandom(value) || longHexNumber.Ma
 // isLongToken is false for the usual ids, which are short or have letters of only one case.
 func isLongToken(value string) bool {
 	const minLength = 32
-	hasBothCases := value != strings.ToLower(value) && value != strings.ToUpper(value)
-	return len(value) >= minLength && hasBothCases && looksRandom(value)
+	return len(value) >= minLength && hasBothCases(value) && looksRandom(value)
 }

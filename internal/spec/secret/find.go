@@ -46,6 +46,8 @@ var (
 	addressLogin  = lazyregexp.New(`://([^\s:/@"']*):([^\s/"']+)@|([\w.-]+):([^\s/"']+)@tcp\(`)
 	webToken      = lazyregexp.New(`\beyJ[\w-]+\.[\w-]+\.[\w-]*`)
 	selectedToken = lazyregexp.New(`(?i)'([^']+)' +AS +(\w+)`)
+	listField     = lazyregexp.New(`([\w.-]+)["']?\s*[:=]\s*\[([^\[\]{}]*)\]`)
+	listItem      = lazyregexp.New(`"(?:[^"\\]|\\.)+"|'[^']+'`)
 	template      = lazyregexp.New(`\{\{"\{\{"\}\}|\{\{.*?\}\}`)
 	variable      = lazyregexp.New(`\x00|^\$[A-Z_][A-Z\d_]*$|\$\{\w+|^\$\(`)
 	scheme        = lazyregexp.New(`^[A-Za-z-]+ +`)
@@ -90,7 +92,18 @@ func InText(text string) (spans []Span) {
 	for _, at := range webToken.FindAllStringIndex(text, -1) {
 		spans = append(spans, Span{"token", at[0], at[1]})
 	}
-	return onlyLiterals(text, append(spans, inAddresses(text)...))
+	return onlyLiterals(text, slices.Concat(spans, inLists(text), inAddresses(text)))
+}
+
+func inLists(text string) (spans []Span) {
+	for _, at := range listField.FindAllStringSubmatchIndex(text, -1) {
+		for _, item := range listItem.FindAllStringIndex(text[at[4]:at[5]], -1) {
+			if s := (Span{text[at[2]:at[3]], at[4] + item[0] + 1, at[4] + item[1] - 1}); isSecretField(s.Name, text[s.Start:s.End]) {
+				spans = append(spans, s)
+			}
+		}
+	}
+	return spans
 }
 
 // maxNesting is how deep a field may be inside the values of others, as an argument of GraphQL is inside JSON.

@@ -31,12 +31,15 @@ var (
 		`(^|_)(TTL|EXPIR\w*|LIFETIME|TIMEOUT|MS|SECONDS|MINUTES|HOURS|DAYS|LENGTH|ROUNDS|ALGORITHM|PREFIX|ISSUER|AUDIENCE|REALM|TOPICS?|QUEUES?|EXCHANGE|STREAM|SUBJECT|` +
 		`GROUP|TABLE|HOST|PORT|PATH|FILE|DIR|SOCK|NAME|USER|USERNAME|EMAIL|TYPE|MODE|METHOD|DRIVER|PROVIDER|ENABLED|VERSION|(DE)?SERIALIZER|CONVERTER)$`)
 	secretName = lazyregexp.New(`(PASSW(OR)?D(_?(\d|CONFIRM\w*|AGAIN|REPEAT))?|PASSPHRASE|PASSCODE|(^|_)(PASS|PWD?)|SECRET|TOKEN|[CX]SRF|JWT|CREDENTIALS?|AUTHORIZATION|COOKIE|` +
-		`(API|ACCESS|SECRET|PRIVATE|AUTH)_?KEYS?)$`)
-	possibleName = lazyregexp.New(`SECRET|PASSW|TOKEN|(^|_)(KEYS?|AUTH|AUTHENTICATION|SESSION|SESSIONID|SIG|SIGNATURE|SALT|PEPPER|PRIVATE)(_|$)`)
+		`(API|ACCESS|SECRET|PRIVATE|AUTH)_?KEYS?|(RECOVERY|BACKUP)_?CODES?)$`)
+	possibleName = lazyregexp.New(`SECRET|PASSW|TOKEN|(^|_)(KEYS?|AUTH|AUTHENTICATION|SESSION|SESSIONID|SIG|SIGNATURE|SALT|PEPPER|PRIVATE|PIN|T?OTP)(_|$)`)
 
-	placeholder  = lazyregexp.New(`(?i)^(|true|false|null|none|yes|no|on|off|\d{1,3}|\*+|bearer|basic|outboxtest|string!?)$|` + standInMark)
-	filePath     = lazyregexp.New(`^(\.{1,2}/|~/|/[a-z._-]+/)\S*$|^[\w./-]+\.(pem|key|json|crt|p12|jks|txt)$`)
-	identifier   = lazyregexp.New(`^(?:[A-Z]?[a-z]+\d{0,2}[_.:/ -]?)+$|^[A-Z_]+$`)
+	placeholder = lazyregexp.New(`(?i)^(|true|false|null|none|yes|no|on|off|\d{1,3}|\*+|bearer|basic|outboxtest|string!?)$|` + standInMark)
+	filePath    = lazyregexp.New(`^(\.{1,2}/|~/|/[a-z._-]+/)\S*$|^[\w./-]+\.(pem|key|json|crt|p12|jks|txt)$`)
+	identifier  = lazyregexp.New(`^(?:[A-Z]?[a-z]+\d{0,2}[_.:/ -]?)+$|^[A-Z_]+$`)
+	keyLike     = lazyregexp.New(`^[\w.~+/=-]+$`)
+	// markerName matches the headers that tell one request or version from another. Their values may name an order or an event.
+	markerName   = lazyregexp.New(`(^|_)(REQUEST|TRACE\w*|CORRELATION|MESSAGE|EVENT|ORDER|DELIVERY|MATCH)(_|$)`)
 	alphanumeric = lazyregexp.New(`[A-Za-z0-9]{10,}`)
 )
 
@@ -78,6 +81,18 @@ func isSecretSetting(name, value string) bool {
 	return true
 }
 
+// isUnnamedKey is false for the usual ids and hashes, whose letters have only one case.
+func isUnnamedKey(header, value string) bool {
+	if classOf(header) != unspecific || markerName.MatchString(upperSnakeCase(header)) {
+		return false
+	}
+	return keyLike.MatchString(value) && hasBothCases(value) && looksRandom(value)
+}
+
+func hasBothCases(text string) bool {
+	return text != strings.ToLower(text) && text != strings.ToUpper(text)
+}
+
 // isPlaceholder reports whether a value is a switch, or one that outboxtest has made up.
 func isPlaceholder(value string) bool {
 	password, isLogin := basicPassword(value)
@@ -99,7 +114,7 @@ func looksRandom(value string) bool {
 		if len(word) >= longWord {
 			return letters != "" && !identifier.MatchString(strings.TrimRight(word, "V0123456789"))
 		}
-		return len(word)-len(letters) >= minDigits && letters != strings.ToLower(letters) && letters != strings.ToUpper(letters)
+		return len(word)-len(letters) >= minDigits && hasBothCases(letters)
 	})
 }
 

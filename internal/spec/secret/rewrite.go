@@ -14,7 +14,7 @@ type Place struct {
 	Key string
 }
 
-// Rewrite returns a deep copy of v in which change has replaced each text. Unexported fields and interfaces are shared with v.
+// Rewrite returns a deep copy of v in which change has replaced each text, also one of bytes. Unexported fields and interfaces are shared with v.
 func Rewrite[T any](v T, change func(at Place, text string) string) T {
 	rewriter(change).rewrite(Place{}, reflect.ValueOf(&v).Elem())
 	return v
@@ -35,6 +35,10 @@ func (r rewriter) rewrite(at Place, v reflect.Value) {
 	case reflect.Struct:
 		r.rewriteFields(at, v)
 	case reflect.Slice:
+		if v.Type().Elem().Kind() == reflect.Uint8 {
+			v.SetBytes([]byte(r(at, string(v.Bytes()))))
+			return
+		}
 		list := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
 		for i := range reflect.Copy(list, v) {
 			r.rewrite(at, list.Index(i))

@@ -1,6 +1,8 @@
 package secret
 
 import (
+	"encoding/base64"
+	"encoding/hex"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -26,6 +28,7 @@ func TestSecretsInRequestsAndCommands(t *testing.T) {
 		`grant_type=password&user%5Bpassword%5D=«p%21»&pwd=«abcd»`, `POST /orders?api_key=«abcd»&key=«MadeUp12345»&sku=MadeUp12345`,
 		"name=\"password\"\r\n\r\n«a b»\r\n", `<a><Password>«abcd»</Password></a>`, `SELECT '«abcd»' AS token, 'ann' AS owner`,
 		`curl -u ann:«abcd» -H 'Authorization: Bearer «abcd»' -b '«sid=1; b=2»' localhost:80`, `curl -H "Authorization: Bearer $TOKEN"`,
+		`{"backup_codes":["«ab-12»", "«cd-34»"],"tags":["MadeUp12345"],"pin":"«MadeUp12345»","board":{"pin":"top"}}`,
 		`API_TOKEN=«abcd» ./app --password «abcd» --token-ttl 5000`, `amqp://guest:guest@mq postgres://shop:«a@b»@db/shop`,
 	} {
 		checkSpans(t, text, InText)
@@ -74,6 +77,45 @@ func TestMasksSettingsFilesAndSparesPlainValues(t *testing.T) {
 	known.AddSettingsFiles(dir)
 	checkSpans(t, `«MadeUp2222» chat.example/T01/«MadeUp1111» «MadeUp3333» «MadeUpLine1»\n«MadeUpLine2» «a%22b%26c%2F1234» «a\"b&c/1234» «made-up-wor»...`, known.Find)
 	checkSpans(t, "postgres true orders-created-v2 change-me-please outbox:pending made-up-work OrderPlacedIntegrationEventV2", known.Find)
+}
+
+func TestASecretIsFoundInEachEncoding(t *testing.T) {
+	var known, twin Set
+	known.Add("password", "Grün'Pw <7>/😀")
+	twin.Add("password", "Grün'Pw <8>/😀")
+	for _, text := range []string{
+		`"«Gr\u00fcn'Pw <7>\/\ud83d\ude00»"`, `\"«Gr\\u00FCn\\u0027Pw \\u003c7>/😀»\"`, `b'«Gr\xc3\xbcn\'Pw <7>/\xf0\x9f\x98\x80»'`,
+		`a=«Gr%C3%BCn'Pw%20%3c7%3e/%F0%9F%98%80»&b`, `«Gr%C3%BCn'Pw+%3C7%3E%2F%F0%9F%98%80»`, `<p>«Gr&uuml;n&#x27;Pw &lt;7&gt;/😀»</p>`,
+		`('«Grün''Pw <7>/😀»')`, "«Gr=C3=BCn'P=\r\nw <7>/=F0=9F=98=80»", "«Grün'Pw <7»\n... 100 bytes left out ...",
+		`\x00«` + hex.EncodeToString([]byte("Grün'Pw <7>/😀")) + "»",
+	} {
+		checkSpans(t, text, known.Find)
+		checkSpans(t, strings.NewReplacer("«", "", "»", "").Replace(text), twin.Find)
+	}
+	for _, before := range []string{"", "a", "ab"} {
+		text := base64.StdEncoding.EncodeToString([]byte(before + "Grün'Pw <7>/😀!"))
+		if got := known.Mask(text); len(got) > len("YWJ***IQ==") || twin.Mask(text) != text {
+			t.Errorf("%s became %s, and %s with another secret", text, got, twin.Mask(text))
+		}
+	}
+}
+
+func TestAHeaderWithAnyNameMayHaveAKey(t *testing.T) {
+	for _, line := range []string{"X-Tenant: «MadeUp12345»", "X-Tenant: acme-north-1", "X-Request-Id: MadeUp12345", "X-Hash: 00112233445566778899aabbccddeeff"} {
+		name, value, _ := strings.Cut(line, ": ")
+		var known Set
+		known.AddHeader(name, strings.Trim(value, "«»"))
+		checkSpans(t, value, known.Find)
+	}
+}
+
+func TestTheNameOfATableIsNeverMasked(t *testing.T) {
+	var known Set
+	known.Add("password", "subscriptions")
+	known.DropNames(func(name string) bool { return name == "subscriptions" || name == "notifications" })
+	known.Add("password", "notifications")
+	known.Add("password", "correcthorsebattery")
+	checkSpans(t, "subscriptions notifications «correcthorsebattery»", known.Find)
 }
 
 func TestMaskedLeavesTheOriginalAlone(t *testing.T) {

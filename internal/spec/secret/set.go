@@ -16,26 +16,43 @@ const mask = "***"
 // Set holds the known secrets. It is safe for concurrent use. The zero Set is empty, and a nil Set masks nothing.
 type Set struct {
 	mu sync.Mutex
-	// nameByForm has each form in which a secret may be written.
+	// nameByForm has each secret as it is, and with its usual escapes.
 	nameByForm map[string]string
+	// formsByStart also has the binary forms. A test suite may have thousands of tokens, so a text is searched only once for all.
+	formsByStart map[string][]form
+	isName       func(string) bool
 }
+
+// form is a text to search for. Its source is the key in nameByForm from which it was made.
+type form struct{ text, source string }
+
+// startBytes is at most the length of the shortest secret.
+const startBytes = 6
 
 // Add takes a secret, unless it is too plain to be told from other text.
 func (s *Set) Add(name, value string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.nameByForm == nil {
-		s.nameByForm = map[string]string{}
+		s.nameByForm, s.formsByStart = map[string]string{}, map[string][]form{}
 	}
 	for _, part := range partsOf(value) {
-		if !isDistinctive(part) || isPlaceholder(part) {
+		if !isDistinctive(part) || isPlaceholder(part) || s.namesSomething(part) {
 			continue
 		}
-		inJSON, _ := json.Marshal(part) // a string never fails
-		quoted := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(part)
-		for _, form := range []string{part, url.QueryEscape(part), url.PathEscape(part), string(inJSON[1 : len(inJSON)-1]), quoted, strings.ReplaceAll(quoted, "/", `\/`)} {
-			s.nameByForm[form] = cmp.Or(s.nameByForm[form], name)
+		for _, text := range escapedForms(part) {
+			s.addForm(name, text)
 		}
+	}
+}
+
+func (s *Set) addForm(name, source string) {
+	earlierName, isKnown := s.nameByForm[source]
+	if s.nameByForm[source] = cmp.Or(earlierName, name); isKnown {
+		return
+	}
+	for _, text := range append(binaryForms(source), source) {
+		s.formsByStart[text[:startBytes]] = append(s.formsByStart[text[:startBytes]], form{text, source})
 	}
 }
 
@@ -72,14 +89,33 @@ func (s *Set) AddSpans(text string, spans []Span) {
 	}
 }
 
-// DropNames forgets each secret that is also the name of something, such as a table. Reports and scenarios need that name.
+// AddHeader takes the secrets of a request's header. An API may give its key any name, so a value that looks like one counts too.
+func (s *Set) AddHeader(name, value string) {
+	if s.AddSpans(value, InHeader(name, value)); isUnnamedKey(name, value) {
+		s.Add(name, value)
+	}
+}
+
+// DropNames forgets each secret that is also the name of something, such as a table, and takes no such secret later.
+// Reports and scenarios need that name.
 func (s *Set) DropNames(isName func(string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.nameByForm, func(form, _ string) bool { return identifier.MatchString(form) && isName(form) })
+	s.isName = isName
+	maps.DeleteFunc(s.nameByForm, func(text, _ string) bool { return s.namesSomething(text) })
+	for start, forms := range s.formsByStart {
+		s.formsByStart[start] = slices.DeleteFunc(forms, func(f form) bool {
+			_, isKept := s.nameByForm[f.source]
+			return !isKept
+		})
+	}
 }
 
-// Forms returns all texts that are masked, the longest first.
+func (s *Set) namesSomething(text string) bool {
+	return s.isName != nil && identifier.MatchString(text) && s.isName(text)
+}
+
+// Forms returns the secrets with their usual escapes, the longest first.
 func (s *Set) Forms() []string {
 	if s == nil {
 		return nil
@@ -90,35 +126,61 @@ func (s *Set) Forms() []string {
 }
 
 // Find returns the places of the known secrets in a text.
-func (s *Set) Find(text string) (spans []Span) {
-	if s == nil {
+func (s *Set) Find(text string) []Span {
+	const maxLayers = 3 // as for a URL in a message in a line of JSON
+	if s.isEmpty() {
 		return nil
+	}
+	return s.findBelow(text, maxLayers)
+}
+
+func (s *Set) isEmpty() bool {
+	if s == nil {
+		return true
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for form, name := range s.nameByForm {
-		spans = append(spans, occurrences(text, form, name)...)
+	return len(s.nameByForm) == 0
+}
+
+// findBelow also looks below so many layers of escapes.
+func (s *Set) findBelow(text string, layers int) []Span {
+	spans := s.findForms(text)
+	if layers == 0 {
+		return spans
+	}
+	if plain, places := unescaped(text); places != nil {
+		for _, at := range s.findBelow(plain, layers-1) {
+			spans = append(spans, Span{at.Name, places[at.Start], places[at.End]})
+		}
 	}
 	return spans
 }
 
-// occurrences includes the beginning of a secret at which a long text was cut off.
-func occurrences(text, form, name string) (spans []Span) {
-	const minBeginning = 8
-	beginning := form[:min(len(form), minBeginning)]
-	for start := 0; ; start++ {
-		i := strings.Index(text[start:], beginning)
-		if i < 0 {
-			return spans
-		}
-		start += i
-		rest := text[start:min(len(text), start+len(form)+len("..."))]
-		if strings.HasPrefix(rest, form) {
-			spans = append(spans, Span{name, start, start + len(form)})
-		} else if cut := strings.Index(rest, "..."); cut >= minBeginning && strings.HasPrefix(form, rest[:cut]) {
-			spans = append(spans, Span{name, start, start + cut})
+func (s *Set) findForms(text string) (spans []Span) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for start := 0; start+startBytes <= len(text); start++ {
+		for _, f := range s.formsByStart[text[start:start+startBytes]] {
+			if n := f.lengthAt(text[start:]); n > 0 {
+				spans = append(spans, Span{s.nameByForm[f.source], start, start + n})
+			}
 		}
 	}
+	return spans
+}
+
+// lengthAt returns how much of the form a text begins with: all of it, the part at which a long text or a log was cut off, or 0.
+func (f form) lengthAt(text string) int {
+	const minBeginning, cutMark = 8, "..."
+	if strings.HasPrefix(text, f.text) {
+		return len(f.text)
+	}
+	beginning, _, isCut := strings.Cut(text[:min(len(text), len(f.text)+len(cutMark))], cutMark)
+	if beginning = strings.TrimSuffix(beginning, "\n"); isCut && len(beginning) >= minBeginning && strings.HasPrefix(f.text, beginning) {
+		return len(beginning)
+	}
+	return 0
 }
 
 // Mask returns the text with asterisks in place of each secret.
@@ -128,7 +190,7 @@ func (s *Set) Mask(text string) string {
 
 // Masked returns v with all of its texts masked. Masking comes before encoding, so it cannot damage a format.
 func Masked[T any](s *Set, v T) T {
-	if len(s.Forms()) == 0 {
+	if s.isEmpty() {
 		return v
 	}
 	return Rewrite(v, func(_ Place, text string) string { return s.Mask(text) })

@@ -30,6 +30,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/trial/roles"
 )
@@ -101,6 +102,7 @@ type Session struct {
 	builds              *buildCache
 	pass                *sharedPass // nil unless the runs share one
 	watchedRoutes       *sweep.Routes
+	secrets             *secret.Set // nil unless the runs share them
 	watchedSchema       watchedSchema
 	classArchives       *jvm.Cache
 	sharesParentServers bool   // true for a result of Split, whose servers belong to the original session

@@ -138,7 +138,7 @@ func (tr *Triager) writeFiles(base string, t Trial, header []string) savedFiles 
 	saved := savedFiles{
 		hasScenario: succeeded("the scenario", scenario.Save(base+scenarioExt, t.scenarioToSave(), secret.Masked(tr.Secrets, header)...)),
 		hasHistory:  succeeded("the history", atomicfile.WriteFile(base+historyExt, func(w io.Writer) error { return properties.Write(w, events) })),
-		hasLogs:     t.LogsDir != "" && succeeded("the logs", atomicfile.CopyFolder(base+logsExt, t.LogsDir)),
+		hasLogs:     t.LogsDir != "" && succeeded("the logs", atomicfile.CopyTexts(base+logsExt, t.LogsDir, tr.Secrets.Mask)),
 	}
 	saved.err = errors.Join(errs...)
 	return saved

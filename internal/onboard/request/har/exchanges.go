@@ -67,11 +67,12 @@ func (x Exchange) plainBody() []byte {
 // AddSecretsTo has a request's secrets masked before the service's log or the command's output can repeat them.
 func (x Exchange) AddSecretsTo(known *secret.Set) {
 	const maxSearchedBytes = 64 << 10
-	for _, text := range []string{x.URI, string(x.Body[:min(len(x.Body), maxSearchedBytes)])} {
-		known.AddSpans(text, secret.InText(text))
+	body := x.plainBody()
+	for _, text := range []string{anyOrigin + x.URI, string(body[:min(len(body), maxSearchedBytes)])} {
+		known.AddSpans(text, secret.InText(withoutBraces(text)))
 	}
-	for name := range x.Header {
-		known.AddSpans(x.Header.Get(name), secret.InHeader(name, x.Header.Get(name)))
+	for _, h := range pairsOf(x.Header) {
+		known.AddHeader(h.Name, h.Value)
 	}
 }
 

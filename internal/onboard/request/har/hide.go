@@ -36,9 +36,11 @@ func shifted(spans []secret.Span, by int) []secret.Span {
 	return spans
 }
 
+// anyOrigin makes an address of a path, so that the finders search it as one.
+const anyOrigin = "http://localhost"
+
 func uriPart(uri string) requestPart {
-	const origin = "http://localhost"
-	return requestPart{uri, shifted(secret.InSetting("path", origin+withoutBraces(uri)), -len(origin))}
+	return requestPart{uri, shifted(secret.InSetting("path", anyOrigin+withoutBraces(uri)), -len(anyOrigin))}
 }
 
 var cookiePair = lazyregexp.New(`([^\s;=]+)=([^;]+)`)
