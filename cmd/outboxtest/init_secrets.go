@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -37,6 +38,27 @@ func (c *initCommand) saveDraft(path string) error {
 			filepath.Join(dir, secret.File), strings.Join(slices.Compact(variables), ", "))
 	}
 	return c.saveManifest(path, text)
+}
+
+// withReferences returns a text, or a list or a map of such values, with a reference to the store in place of each known secret.
+func withReferences(value any, known *secret.Set, store secret.Store) any {
+	inText := func(text string) string { return secret.Replace(text, known.Find(text), store.Put) }
+	switch v := reflect.ValueOf(value); v.Kind() {
+	case reflect.Slice:
+		items := []any{}
+		for _, item := range v.Seq2() {
+			items = append(items, withReferences(item.Interface(), known, store))
+		}
+		return items
+	case reflect.Map:
+		entries := map[string]any{}
+		for key, element := range v.Seq2() {
+			entries[inText(key.String())] = withReferences(element.Interface(), known, store)
+		}
+		return entries
+	default:
+		return inText(v.String())
+	}
 }
 
 // secretsOfOtherManifests returns the stored values that a new manifest at path must not replace.

@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 )
@@ -56,17 +57,29 @@ func (c *initCommand) writeUpdates(path string, updates []watch.Update) error {
 	if err != nil {
 		return exit.BadInput("read the manifest: %v", err)
 	}
+	dir := filepath.Dir(path)
+	stored, err := secret.ReadStore(os.DirFS(dir))
+	if err != nil {
+		return exit.BadInput("%v", err)
+	}
+	storedCount := len(stored)
 	text, areAllSet := string(yamlfile.ToUTF8(saved)), true
 	for _, u := range updates {
 		c.linePrinter.printLineToPaste("was", string(u.Key)+": "+draft.OneLine(u.Old))
 		c.linePrinter.printLineToPaste("now", string(u.Key)+": "+draft.OneLine(u.New))
-		edited, isSet := draft.Set(text, u.Key, u.New)
+		edited, isSet := draft.Set(text, u.Key, withReferences(u.New, &c.app.secrets, stored))
 		text, areAllSet = edited, areAllSet && isSet
 	}
 	if !areAllSet {
 		return exit.BadInput("%s is unchanged, because init edits no mapping in braces: copy the new values by hand", path)
 	}
-	if _, err := manifest.Parse(path, []byte(text), manifest.Folder(filepath.Dir(path)), nil); err != nil {
+	if len(stored) > storedCount {
+		if err := saveSecrets(dir, stored); err != nil {
+			return exit.BadInput("store the secrets: %v", err)
+		}
+		c.linePrinter.printLabeledLine("secrets", "%s has a new line; in CI, set it as an environment variable", filepath.Join(dir, secret.File))
+	}
+	if _, err := manifest.Parse(path, []byte(text), manifest.Folder(dir), nil); err != nil {
 		return exit.BadInput("%s is unchanged, because it would not be valid with the new values:\n%v", path, err)
 	}
 	if err := atomicfile.WriteBytes(path, []byte(text)); err != nil {

@@ -56,10 +56,16 @@ func (d *Draft) Render(fileName string) []byte {
 		lines = append(lines, "", "# This alarm fires for an old row that is not marked as sent. Put it in, or your own, and run: outboxtest incidents "+quote(fileName)+" --only alarm", "# "+d.ProposedAlarm)
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.unwritten)) {
-		lines = append(append(lines, ""), comments(string(key)+": NOT SEEN: "+r.unwritten[key])...)
+		lines = append(append(lines, ""), comments(string(key)+gapMark+r.unwritten[key])...)
 	}
 	return []byte(strings.Join(lines, "\n") + "\n")
 }
+
+// gapMark follows a key that could not be seen, in a comment.
+const gapMark = ": NOT SEEN: "
+
+// HasGaps reports whether the text of a manifest marks a key as not seen.
+func HasGaps(text string) bool { return strings.Contains(text, strings.TrimSpace(gapMark)) }
 
 // renderer turns values into lines of YAML. The caller indents the lines.
 type renderer struct {
@@ -104,7 +110,7 @@ func (r renderer) entry(key, name string, v reflect.Value, isSet bool) []string 
 	lines := comments(r.notes[Key(key)]...)
 	advice, isMissing := r.unwritten[Key(key)]
 	if isMissing {
-		lines = append(lines, comments(name+": NOT SEEN: "+advice)...)
+		lines = append(lines, comments(name+gapMark+advice)...)
 		delete(r.unwritten, Key(key))
 	}
 	head, below := r.value(key, v)
@@ -125,6 +131,8 @@ func (r renderer) value(key string, v reflect.Value) (head string, below []strin
 		return word, nil
 	}
 	switch v.Kind() {
+	case reflect.Interface:
+		return r.value(key, v.Elem())
 	case reflect.Pointer:
 		if v.IsNil() {
 			v = reflect.New(v.Type().Elem())
