@@ -17,6 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/record"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/supply"
@@ -43,6 +44,7 @@ type initCommand struct {
 	textsByPart                                  map[service.Part]*[]string
 
 	images imageChoice
+	former *formerManifest // nil unless --force meets a complete manifest
 
 	records       bool
 	recordOptions record.Options
@@ -97,7 +99,7 @@ see. docs/guides/init.md has the details.`,
 	set := cmd.Flags()
 	set.StringVar(&c.manifestFileName, "file", usualManifestName, "write the manifest to the file `NAME` in the folder")
 	set.StringVar(&c.targetName, "name", "", "call the target `NAME` (default: the name of the folder)")
-	set.BoolVar(&c.overwriteManifest, "force", false, "overwrite an existing manifest")
+	set.BoolVar(&c.overwriteManifest, "force", false, "overwrite an existing manifest, unless it is complete and this attempt has failed")
 	set.BoolVar(&c.updatesManifest, "update", false, "write the routes, events and effects that the service has now into the existing manifest, and keep its other lines")
 	set.BoolVar(&c.acceptAllProposals, "yes", false, "ask nothing, and accept what init proposes")
 	set.BoolVar(&c.records, "record", false, "offer the service at its usual port, and take the requests that you send until Enter, or those of a command after --")
@@ -244,7 +246,11 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 			fmt.Fprintln(c.app.stdout, "  "+line)
 		}
 		c.printNextAttempt(found)
-		return "", exit.BadInput("%s; %s\n  Complete %s by hand, or run init with --force once that is solved.%s", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path, flagsForFailure(f)+flagsForRefusedCall(found.Attempts))
+		advice := "Complete " + path + " by hand, or run"
+		if errors.As(writeErr, new(keptError)) {
+			advice = path + " is unchanged. Run"
+		}
+		return "", exit.BadInput("%s; %s\n  %s init with --force once that is solved.%s", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), advice, flagsForFailure(f)+flagsForRefusedCall(found.Attempts))
 	}
 	if writeErr != nil {
 		return properties.Pass, writeErr
@@ -337,6 +343,9 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session, path
 // writeManifest writes the manifest so far. It returns a bad-input error if that manifest cannot be run yet.
 func (c *initCommand) writeManifest(path string) (targets.Target, error) {
 	missing := c.service.Finish()
+	if why := c.whyDraftIsWorse(path, missing); why != "" {
+		return targets.Target{}, c.keepFormerManifest(path, why)
+	}
 	notStarted := c.service.Draft.Manifest.NotStarted
 	for _, name := range slices.Sorted(maps.Keys(notStarted)) {
 		c.linePrinter.printLabeledLine("not started", "%s (%s)", name, notStarted[name])
@@ -347,6 +356,18 @@ func (c *initCommand) writeManifest(path string) (targets.Target, error) {
 	if c.awaitsAcceptance {
 		return targets.Target{}, exit.BadInput("%s is not complete, because nobody has accepted the proposal: run the command above", path)
 	}
+	if len(missing) > 0 {
+		return targets.Target{}, exit.BadInput("%s is not complete; fill in what it marks as NOT SEEN, or run init again with --force:\n%s", path, c.describeMissing(missing))
+	}
+	target, err := c.app.loadManifest(path)
+	if errors.As(err, new(targets.Problems)) {
+		err = addFlagNamesToManifestErrors(err)
+	}
+	return target, err
+}
+
+// describeMissing returns a line of advice for each key.
+func (c *initCommand) describeMissing(missing []draft.Key) string {
 	var lines []string
 	for _, key := range missing {
 		line := fmt.Sprintf("  %s: %s", key, c.service.Draft.Missing[key])
@@ -355,12 +376,5 @@ func (c *initCommand) writeManifest(path string) (targets.Target, error) {
 		}
 		lines = append(lines, line)
 	}
-	if len(lines) > 0 {
-		return targets.Target{}, exit.BadInput("%s is not complete; fill in what it marks as NOT SEEN, or run init again with --force:\n%s", path, strings.Join(lines, "\n"))
-	}
-	target, err := c.app.loadManifest(path)
-	if errors.As(err, new(targets.Problems)) {
-		err = addFlagNamesToManifestErrors(err)
-	}
-	return target, err
+	return strings.Join(lines, "\n")
 }

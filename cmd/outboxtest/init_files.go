@@ -37,6 +37,8 @@ func (c *initCommand) manifestPath(folder string) (string, error) {
 		return "", exit.BadInput("--file %s: %s is a folder; give another name", c.manifestFileName, path)
 	case err == nil && !c.overwriteManifest:
 		return "", exit.BadInput("%s already exists: give --force to overwrite it, or --file with another name; --update renews only its events and effects", path)
+	case err == nil && c.former == nil: // an attempt that starts over may have replaced the recording already
+		c.former = readFormerManifest(path)
 	}
 	return path, nil
 }
@@ -71,7 +73,7 @@ func (c *initCommand) saveManifest(path string, text []byte) error {
 
 // keepLogs copies the logs of a failed start out of the session's folder. An error here must not hide why the start failed.
 func (c *initCommand) keepLogs(from, to string) {
-	if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), atomicfile.CopyFolder(to, from)); err != nil {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), atomicfile.CopyTexts(to, from, c.app.secrets.Mask)); err != nil {
 		c.linePrinter.printLabeledLine("logs", "the logs of the processes could not be kept: %v", err)
 		return
 	}

@@ -36,7 +36,7 @@ func (c *initCommand) findRoutesOfRecording(ctx context.Context, s *session.Sess
 		}
 		return c.findRoutes(ctx, s, requests)
 	}
-	file := strings.TrimSuffix(path, filepath.Ext(path)) + recordingSuffix
+	file := recordingPathOf(path)
 	if err := c.saveRecording(file); err != nil {
 		return false, exit.BadInput("store the recording: %v", err)
 	}

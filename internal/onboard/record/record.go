@@ -7,10 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -47,6 +44,9 @@ type Error struct{ error }
 // Recorder takes the requests of a service from its owner, or sends those of a list. One recording lasts through several starts of the service.
 type Recorder struct {
 	*supply.Supplier
+	// HasCommandFailed means that the command has ended with an error, so that requests may be missing.
+	HasCommandFailed bool
+
 	options Options
 	session *session.Session
 	proxy   *capture.Proxy
@@ -161,6 +161,7 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Fin
 	r.UntriedRelays = r.untriedRelays
 	if failure := r.commandFailure(); failure != "" {
 		r.tell("record", "%s. Only the requests that have worked count.", failure)
+		r.HasCommandFailed = true
 	}
 	if r.proxy != nil && r.proxy.UsedPort() != r.proxy.Port {
 		r.tell("record", "The requests went to port %d, so the service was offered there too.", r.proxy.UsedPort())
@@ -173,9 +174,7 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Fin
 		r.Draft.Manifest.Setup = found.Setup
 	}
 	if r.TakeServers(found); found.Failure != nil {
-		if r.SuggestRealAnswer(found); found.LogsDir != "" && r.maskLogs(found.LogsDir) != nil {
-			found.LogsDir = "" // so they are not kept
-		}
+		r.SuggestRealAnswer(found)
 		return found, nil
 	}
 	if found.WasStopped {
@@ -251,20 +250,6 @@ func (r *Recorder) revise(ctx context.Context, f *watch.Findings) (why string, e
 		}
 	}
 	return strings.TrimSpace(strings.Join(append(reasons, why), " ")), err
-}
-
-// maskLogs hides the secrets that became known only after the processes had started.
-func (r *Recorder) maskLogs(dir string) error {
-	return filepath.WalkDir(dir, func(path string, file fs.DirEntry, err error) error {
-		if err != nil || !file.Type().IsRegular() {
-			return err
-		}
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		return os.WriteFile(path, []byte(r.Secrets.Mask(string(text))), 0o600)
-	})
 }
 
 // record returns the findings of the last start.
