@@ -110,7 +110,11 @@ func basicPassword(value string) (_ string, isLogin bool) {
 func looksRandom(value string) bool {
 	const longWord, minDigits = 20, 3
 	return slices.ContainsFunc(alphanumeric.FindAllString(value, -1), func(word string) bool {
-		letters := strings.Join(strings.FieldsFunc(word, unicode.IsDigit), "")
+		runsOfLetters := strings.FieldsFunc(word, unicode.IsDigit)
+		letters := strings.Join(runsOfLetters, "")
+		if len(runsOfLetters) > minDigits && hasBothCases(letters) { // no name has numbers in so many places
+			return true
+		}
 		if len(word) >= longWord {
 			return letters != "" && !identifier.MatchString(strings.TrimRight(word, "V0123456789"))
 		}

@@ -43,7 +43,7 @@ func TestSecretsInRequestsAndCommands(t *testing.T) {
 func TestSecretsInAddresses(t *testing.T) {
 	for _, text := range []string{
 		"POST /notes?key=«UUID»&folder=UUID&idempotency_key=UUID", "/health?auth=«made4711up»&sort_key=created_at&key={{.Saved.key}}",
-		"GET /done?code=«UUID»", "GET /cart?code=SUMMER25", "POST /ping/«UUID»/fail", "POST /folders/UUID/ping", "POST /ping/{{.ID}}",
+		"GET /done?code=«UUID»", "GET /cart?code=SUMMER25", "GET /done?code=«Made1Up2Made3Up4Made5Up»", "GET /errors?code=Oauth2Base64TokenHasExpired", "POST /ping/«UUID»/fail", "POST /folders/UUID/ping", "POST /ping/{{.ID}}",
 		"curl https://shop.example/webhooks/bank/«00112233aabbccdd»?a=b", "POST /webhooks/bank/v2", "/var/hooks/UUID",
 		"POST /in/«xMadeUp111xMadeUp222xMadeUp333xYZ»", "POST /notes/01ARZ3NDEKTSV4RRFFQ69G5FAV", "POST /shop.v1.OrderService/CreateOrderWithItemsAndShippingAddress",
 	} {
