@@ -99,13 +99,16 @@ func (c *Clock) ThreadedServerEnv() []string {
 	return append(c.ServerEnv(), "OUTBOXTEST_CLOCK_THREADED=1")
 }
 
+// bunWaitsInLibc makes Bun's event loop call epoll_pwait in the C library. Otherwise it makes the system call epoll_pwait2 itself.
+const bunWaitsInLibc = "BUN_FEATURE_FLAG_DISABLE_EPOLL_PWAIT2=1"
+
 // Env returns the environment with the variables that put a process of the target on the clock. It keeps the libraries
 // that the process preloads already. A nil clock changes nothing.
 func (c *Clock) Env(env []string) []string {
 	if c == nil {
 		return env
 	}
-	added := append(c.ServerEnv(), "OUTBOXTEST_CLOCK_REPORT="+c.reportPath())
+	added := append(c.ServerEnv(), "OUTBOXTEST_CLOCK_REPORT="+c.reportPath(), bunWaitsInLibc)
 	for _, entry := range slices.Backward(env) {
 		if others, isPreload := strings.CutPrefix(entry, "LD_PRELOAD="); isPreload {
 			added[0] += " " + others

@@ -101,7 +101,7 @@ func TestATimerThatCannotSkipIsReported(t *testing.T) {
 
 func TestAWaitThatBypassesTheLibraryIsSeen(t *testing.T) {
 	c, program := newClock(t), compileWaits(t)
-	for _, name := range []string{"poll", "select", "epoll_wait", "nanosleep"} {
+	for _, name := range []string{"poll", "select", "epoll_wait", "epoll_pwait2", "nanosleep"} {
 		for want, env := range map[bool][]string{false: c.Env(nil), true: {}} {
 			cmd := exec.CommandContext(t.Context(), program, name)
 			cmd.Env = env

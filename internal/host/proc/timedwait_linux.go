@@ -27,6 +27,8 @@ func timeoutArgumentOf(call uint64) (_ timeoutArgument, isKnown bool) {
 		return timeoutArgument{index: 3}, true
 	case call == unix.SYS_PPOLL, call == unix.SYS_CLOCK_NANOSLEEP:
 		return timeoutArgument{index: 2, isPointer: true}, true
+	case call == unix.SYS_EPOLL_PWAIT2:
+		return timeoutArgument{index: 3, isPointer: true}, true
 	case call == unix.SYS_PSELECT6:
 		return timeoutArgument{index: 4, isPointer: true}, true
 	}

@@ -66,6 +66,7 @@ static int wait_as(const char *name) {
 	if (IS("sleep")) return sleep(HOUR) == 0;
 	if (IS("nanosleep")) return nanosleep(&hour, NULL) == 0;
 	if (IS("clock_nanosleep")) return clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &wall, NULL) == 0;
+	if (IS("epoll_pwait2")) return epoll_pwait2(epoll_create1(0), &event, 1, &hour, NULL) == 0;
 	if (IS("poll")) return poll(NULL, 0, HOUR * 1000) == 0;
 	if (IS("select")) return select(0, NULL, NULL, NULL, &(struct timeval){HOUR, 0}) == 0;
 	if (IS("epoll_wait")) return epoll_wait(epoll_create1(0), &event, 1, HOUR * 1000) == 0;
