@@ -30,7 +30,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	broker := s.Stacks[0].Broker
 	descriptor := broker.Descriptor()
 	shared := trial.Config{
-		UsualCommitStyle: &workload.UsualCommitStyle{}, Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}, ClockChoice: &trial.ClockChoice{},
+		UsualCommitStyle: &workload.UsualCommitStyle{}, Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}, ClockChoice: s.newClockChoice(target),
 		SharedSchema: s.watchedSchema.forTarget(target).result,
 	}
 	s.watchedSchema = watchedSchema{} // the migrations may change before the next run
@@ -62,7 +62,7 @@ func (s *Session) NewJob(ctx context.Context, target targets.Target) (*trial.Job
 		return nil, err
 	}
 	s.watchedSchema = s.watchedSchema.forTarget(target)
-	job, err := s.newJob(ctx, target, s.Stacks[0], trial.Config{SharedSchema: s.watchedSchema.result})
+	job, err := s.newJob(ctx, target, s.Stacks[0], trial.Config{SharedSchema: s.watchedSchema.result, ClockChoice: s.newClockChoice(target)})
 	if err != nil {
 		s.watchedSchema = watchedSchema{}
 	}

@@ -103,6 +103,7 @@ type Session struct {
 	pass                *sharedPass // nil unless the runs share one
 	watchedRoutes       *sweep.Routes
 	secrets             *secret.Set // nil unless the runs share them
+	tellAboutClock      func(text string)
 	watchedSchema       watchedSchema
 	classArchives       *jvm.Cache
 	sharesParentServers bool   // true for a result of Split, whose servers belong to the original session

@@ -14,6 +14,9 @@ import (
 // Choice says whether the trials of a run skip idle time. They do until one of them finds a reason not to. It is safe for
 // concurrent use.
 type Choice struct {
+	// Tell, if set, gets a sentence as soon as the clock is known to stay real. It may get the same one again.
+	Tell func(text string)
+
 	mu      sync.Mutex
 	whyReal string
 }
@@ -21,8 +24,17 @@ type Choice struct {
 // UseRealClock ends all skipping in the run, unless the reason is empty. The first reason counts.
 func (c *Choice) UseRealClock(why string) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
+	isFirst := c.whyReal == "" && why != ""
 	c.whyReal = cmp.Or(c.whyReal, why)
+	if c.mu.Unlock(); isFirst {
+		c.tell("the clock stays real, because " + why)
+	}
+}
+
+func (c *Choice) tell(text string) {
+	if c.Tell != nil {
+		c.Tell(text)
+	}
 }
 
 // WhyReal returns the reason why the run is on the real clock, or "".

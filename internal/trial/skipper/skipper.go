@@ -58,6 +58,8 @@ type Skipper struct {
 	isBusy bool
 	// hasForkedWorker is true if the target had such a process when it was last seen asleep.
 	hasForkedWorker bool
+	// waitingSince is when the target began to wait in a way that no skip shortens, or zero.
+	waitingSince time.Time
 	// idleTimeout is how long the database keeps an idle session. It is 0 while no such timeout is known.
 	idleTimeout time.Duration
 	// longestCheckedWait is the longest wait before which the skipper has asked for that timeout.
@@ -216,7 +218,22 @@ func (s *Skipper) isTargetAsleep() bool {
 	if isAsleep {
 		s.hasForkedWorker = s.target.HasForkedWorker()
 	}
-	return s.checkProcesses(family) && isAsleep && !clock.WaitsInRealTime(&s.target)
+	return s.checkProcesses(family) && isAsleep && !s.waitsInRealTime()
+}
+
+// waitsInRealTime tells the user if such waits keep the clock from skipping for long. The run stays on the clock, because they may end.
+func (s *Skipper) waitsInRealTime() bool {
+	const longTime = 10 * time.Second
+	switch waits := clock.WaitsInRealTime(&s.target); {
+	case !waits:
+		s.waitingSince = time.Time{}
+		return false
+	case s.waitingSince.IsZero():
+		s.waitingSince = time.Now()
+	case time.Since(s.waitingSince) > longTime:
+		s.Choice.tell("the clock does not skip while a process waits in a system call that bypasses the C library")
+	}
+	return true
 }
 
 // checkProcesses puts the run on the real clock if one of the target's sleeping processes would not follow a skip.
