@@ -206,7 +206,6 @@ func (a *cliApp) withHarnessSession(ctx context.Context, o harness.Options, use 
 	servers := session.Of(session.Handle(*s))
 	servers.Warn = a.warnOnce()
 	servers.ShareSecrets(&a.secrets)
-	servers.TellAboutClock(func(text string) { a.progressMeter.PrintOnce("outboxtest: " + text + "; see docs/guides/clock.md") })
 	return use(s)
 }
 

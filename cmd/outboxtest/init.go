@@ -186,6 +186,7 @@ func (c *initCommand) startServersAndWatch(ctx context.Context, o harness.Option
 	likely := targets.Target{Manifest: c.service.Draft.Manifest}
 	likely.Broker.Kind = cmp.Or(likely.Broker.Kind, string(c.service.Folder.Broker))
 	err = c.app.withHarnessSession(ctx, o.For(likely), func(s *harness.Session) (err error) {
+		session.Of(session.Handle(*s)).WarnsOfRealClock = true
 		verdict, err = c.watchAndTest(ctx, s, o, path)
 		return err
 	})

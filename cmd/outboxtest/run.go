@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -126,6 +127,7 @@ func (c *runCommand) runAndReport(ctx context.Context, target targets.Target, o 
 	o.Progress, o.ProveOverdue = c.app.progressMeter.CallbackForTarget(target.Ref), c.outputFlags.KnownFailures.File != ""
 	var result harness.Result
 	err = withSession(func(s *harness.Session) error {
+		session.Of(session.Handle(*s)).WarnsOfRealClock = true
 		result, err = s.Run(ctx, target, o)
 		return err
 	})

@@ -88,6 +88,8 @@ type Session struct {
 	Engine *LazyEngine
 	// Warn is that of [trial.Config]. Each job may call it with the same text.
 	Warn func(text string)
+	// WarnsOfRealClock also gives Warn the reason why idle time is not skipped, as soon as that is known.
+	WarnsOfRealClock bool
 
 	// startStack starts the database server and the broker for one more job. If brokerKind is empty, the
 	// session's options choose the kind of broker.
@@ -103,7 +105,6 @@ type Session struct {
 	pass                *sharedPass // nil unless the runs share one
 	watchedRoutes       *sweep.Routes
 	secrets             *secret.Set // nil unless the runs share them
-	tellAboutClock      func(text string)
 	watchedSchema       watchedSchema
 	classArchives       *jvm.Cache
 	sharesParentServers bool   // true for a result of Split, whose servers belong to the original session

@@ -98,21 +98,10 @@ func (m *Meter) show(target string, p harness.Progress) {
 // announce prints only the first violation of each property, because one bug shows at many faults. The caller holds the lock.
 func (m *Meter) announce(target, finding string) {
 	kind, _, _ := strings.Cut(finding, ": ")
-	m.printIfNew(target+": "+kind, target+": "+finding)
-}
-
-// PrintOnce prints a line above the status line, unless it has printed that line before.
-func (m *Meter) PrintOnce(line string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.printIfNew(line, line)
-}
-
-func (m *Meter) printIfNew(key, line string) {
-	if !slices.Contains(m.announced, key) {
+	if key := target + ": " + kind; !slices.Contains(m.announced, key) {
 		m.announced = append(m.announced, key)
 		m.eraseStatusLine()
-		fmt.Fprintln(m.w, report.PrintableLine(line))
+		fmt.Fprintf(m.w, "%s: %s\n", target, report.PrintableLine(finding))
 	}
 }
 
