@@ -321,6 +321,9 @@ type Process struct {
 	// connect to a server if it has no readiness rule.
 	HasReadyRule bool          `json:"has_ready_rule,omitempty"`
 	StartTimeout time.Duration `json:"start_timeout_ns,omitempty"`
+	// IsInherited is set on the start of a process that an earlier trial has left running. The events up to the first call are then
+	// those that the instance had when it started.
+	IsInherited bool `json:"inherited,omitempty"`
 	// TaskFailure is set on the end of a Kafka Connect worker whose task had FAILED. It holds the task's exceptions.
 	TaskFailure string `json:"task_failure,omitempty"`
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
-	"github.com/outboxtest/outboxtest/properties"
 )
 
 // MaxTries is how often a trial is attempted while the servers fail.
@@ -41,7 +40,7 @@ func (w Worker) executeFor(ctx context.Context, s scenario.Scenario, p gate.Purp
 	}
 	t := trials[d.Index]
 	t.Judgement, t.HasUnprovenFailure = d.Judgement, d.Step == gate.SayUnknown
-	if isLikeReplay := trials[0].HasReusedSetup || p == gate.ForCell && trials[0].IsShortened; d.Index > 0 && isLikeReplay {
+	if isLikeReplay := trials[0].IsFromStandingSystem || p == gate.ForCell && trials[0].IsShortened; d.Index > 0 && isLikeReplay {
 		t.Replays = triage.Replay{Properties: triage.ViolatedProperties(trials[0].Judgement), Took: time.Since(begin) / time.Duration(len(trials))}
 	}
 	switch {
@@ -51,6 +50,7 @@ func (w Worker) executeFor(ctx context.Context, s scenario.Scenario, p gate.Purp
 		return t.Trial, w.checkServers(ctx, t.Trial)
 	}
 	r.realWaits.add(d)
+	r.memories.learnFrom(q.Scenario.Route, trials, d)
 	r.learnFrom(t.Trial, p, t.Options)
 	return t.Trial, nil
 }
@@ -67,7 +67,8 @@ func (w Worker) executeDecision(ctx context.Context, p gate.Purpose, d gate.Deci
 	if t.InfraErr != nil {
 		r.Options.Log.Warn("a trial could not be carried out", "faults", t.Describe("trial"), "error", t.InfraErr)
 	}
-	t.IsWellKnown = t.IsShortened && r.Findings.AcceptsShortenedTrial(t.Trial, p == gate.ForExploring)
+	mayBeWellKnown := t.IsShortened || t.IsFromStandingSystem && p != gate.ForNewBug && len(triage.ViolatedProperties(t.Judgement)) > 0
+	t.IsWellKnown = mayBeWellKnown && r.Findings.AcceptsShortenedTrial(t.Trial, p == gate.ForExploring)
 	if t.IsWellKnown && p == gate.ForCell {
 		t.IsWellKnown = !w.needsProof(ctx, t.Trial)
 	}
@@ -83,10 +84,6 @@ func (r *Run) prepareRepeat(previous *triage.Trial, reason gate.Reason) {
 	r.Options.Log.Debug("trial repeated", "reason", reason, "faults", previous.Describe("trial"), "verdict", previous.Judgement.Verdict, "why", previous.UnknownReasons())
 	if r.keepLogsIfViolated(previous); len(triage.ViolatedProperties(previous.Judgement)) == 0 {
 		previous.LogsDir = ""
-	}
-	hasOnlyWarned := previous.Judgement.Verdict == properties.Pass && !previous.TargetMisbehaved
-	if reason == gate.SharedSetup && !hasOnlyWarned { // later trials would probably run twice too
-		r.sharedSetup.Store(nil)
 	}
 }
 

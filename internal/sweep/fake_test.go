@@ -41,6 +41,7 @@ func parse(t *testing.T, text string) scenario.Scenario {
 
 // answer is how the fake job ends one attempt. The zero value is a pass in which all faults fired.
 type answer struct {
+	stray         trial.Stray
 	judgement     properties.Judgement
 	notFired      bool
 	missedOverlap bool
@@ -79,9 +80,9 @@ type fakeJob struct {
 	// notApplicable is the answer of WhyNotApplicable.
 	notApplicable string
 
-	hasSetup bool
-	logs     string
-	answer   func(call) answer
+	hasStandingSystem bool
+	logs              string
+	answer            func(call) answer
 	// endsChainAt is the label of a fault after whose segment a chain ends.
 	endsChainAt string
 	// chainsThatEndAtOnce is the number of chains that are still to end before their first cell.
@@ -112,7 +113,7 @@ func (j *fakeJob) Execute(_ context.Context, s scenario.Scenario, _ *properties.
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.calls = append(j.calls, call{s, o}); a.err != nil || a.recorded != nil {
-		return trial.Outcome{History: a.recorded, HasReusedSetup: o.SharedSetup != nil && j.hasSetup}, a.err
+		return trial.Outcome{History: a.recorded, IsFromStandingSystem: o.System == trial.ReuseSystem && j.hasStandingSystem, Stray: a.stray}, a.err
 	}
 	j.judgements = append(j.judgements, a.judgement)
 	events := slices.Clone(a.events)
@@ -126,8 +127,10 @@ func (j *fakeJob) Execute(_ context.Context, s scenario.Scenario, _ *properties.
 	}
 	events = append(events, properties.Event{Segment: len(j.judgements)}) // tells judge which trial this is
 	return trial.Outcome{History: events, PlayedScenario: s, LogsDir: j.logs, DrainedSegmentCount: len(s.Segments) + 1, OrdersFailedToOverlap: a.missedOverlap, WasEventPassedOver: a.passedOver,
-		HasReusedSetup: o.SharedSetup != nil && j.hasSetup}, nil
+		IsFromStandingSystem: o.System == trial.ReuseSystem && j.hasStandingSystem, Stray: a.stray}, nil
 }
+
+func (*fakeJob) EndSystem() error { return nil }
 
 func (j *fakeJob) judge(events []properties.Event) properties.Judgement {
 	j.mu.Lock()

@@ -21,15 +21,27 @@ func (r *Run) newQuestion(s scenario.Scenario, p gate.Purpose, given trial.Optio
 	if len(s.AllFaults()) == 0 || p != gate.ForReplay && p != gate.ForAnyVerdict {
 		s.CountOnlyEvents = r.Target.Event.ExcludesMessages() || s.Route != ""
 	}
+	use, needsNewApp := r.memories.of(s.Route, r.SystemUse())
+	if p == gate.ForRecording && r.needsFirstUse(s) {
+		use = use.OnBoot()
+	}
 	return gate.Question{
 		Scenario: s, Purpose: p, Given: given,
 		ExpectsViolation: r.Findings.ExpectsViolation(s, p == gate.ForExploring),
 		HasLease:         r.hasSeenLateDelivery.Load() || r.hasWaitedOutLease.Load(),
 		IsDrainStated:    r.Target.Drain.IsStated(),
 		DeclinesByItself: r.declinesByItself.Load(),
-		SharedSetup:      r.sharedSetup.Load(),
+		System:           use,
+		NewApp:           needsNewApp,
 		Confirmed:        r.realWaits.confirmedProperties(),
 	}
+}
+
+// needsFirstUse reports whether a recording has to show what processes do only for their first order, such as to connect. A quick
+// run spends no boot on that for a route.
+func (r *Run) needsFirstUse(s scenario.Scenario) bool {
+	placed, _ := s.Orders()
+	return s.Route == "" || !r.Options.Quick && len(placed) > 1
 }
 
 // learnFrom keeps what the trial that counts shows about the target, apart from its verdicts.

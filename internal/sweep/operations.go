@@ -64,7 +64,7 @@ func (w Worker) executeWithOperations(ctx context.Context, s scenario.Scenario, 
 
 // canLearnFrom is false if a shortcut may have changed the operations' events. The gate then asks for another trial.
 func (r *Run) canLearnFrom(out trial.Outcome) bool {
-	return !out.NeedsRealClock && (!out.HasReusedSetup || r.judgeHistory(out.History).Verdict == properties.Pass)
+	return !out.NeedsRealClock && (!out.IsFromStandingSystem || r.judgeHistory(out.History).Verdict == properties.Pass)
 }
 
 // testedOperations returns the operations that the run has called, with their events and their exercised cells.

@@ -2,9 +2,11 @@ package sweep
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"math/bits"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -35,6 +37,8 @@ type Job interface {
 	Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o trial.Options) (trial.Outcome, error)
 	// WhyNotApplicable says why the scenario cannot run with the job's target and servers, or returns "".
 	WhyNotApplicable(s scenario.Scenario) string
+	// EndSystem ends the processes that the last trial has left running.
+	EndSystem() error
 }
 
 // CreateJobs fills Pool.Jobs by calling create for each of them, in parallel. The time budget ends these calls, because
@@ -71,6 +75,9 @@ func (jobWithoutSchema) Execute(context.Context, scenario.Scenario, *properties.
 
 // WhyNotApplicable implements [Job].
 func (jobWithoutSchema) WhyNotApplicable(scenario.Scenario) string { return "" }
+
+// EndSystem implements [Job].
+func (jobWithoutSchema) EndSystem() error { return nil }
 
 // Pool assigns the jobs of a run to its workers. It allows a base number of trials at the same time, and more only
 // while the machine has free capacity. If the target is slow to start, a trial also needs free capacity while other
@@ -301,14 +308,16 @@ func (p *Pool) addJob(ctx context.Context) {
 	}
 }
 
-// StopAddedJobs cancels the jobs that are being started, and gives up the servers of the jobs that the pool has added.
+// StopAddedJobs cancels the jobs that are being started, ends all standing systems, and gives up the servers of the added jobs.
 // No trial may be running.
 func (p *Pool) StopAddedJobs() error {
 	if p.endBackground != nil {
 		p.endBackground()
 	}
 	p.backgroundTasks.Wait()
-	stops := p.stopFuncs
+	// A job whose schema step has failed is nil.
+	jobs, stops := slices.DeleteFunc(slices.Concat(p.Jobs, p.addedJobs), func(j Job) bool { return j == nil }), p.stopFuncs
 	p.background, p.addedJobs, p.stopFuncs = nil, nil, nil
-	return parallel.All(len(stops), func(i int) error { return stops[i]() })
+	err := parallel.All(len(jobs), func(i int) error { return jobs[i].EndSystem() })
+	return errors.Join(err, parallel.All(len(stops), func(i int) error { return stops[i]() }))
 }

@@ -55,6 +55,8 @@ type meeting struct {
 	all *sync.WaitGroup
 }
 
+func (meeting) EndSystem() error { return nil }
+
 func (j meeting) Execute(context.Context, scenario.Scenario, *properties.Baseline, trial.Options) (trial.Outcome, error) {
 	j.all.Done()
 	j.all.Wait()

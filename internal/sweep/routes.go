@@ -60,6 +60,7 @@ func (r *Run) UseRoutes(routes Routes) {
 // RequestObserver is a [Job] that can play the manifest's requests.
 type RequestObserver interface {
 	ObserveRequests(ctx context.Context, state *trial.State, use trial.Observer) error
+	ObserveRequestsWith(ctx context.Context, o trial.Options, use trial.Observer) error
 }
 
 // OnJobs calls do n times, on as many jobs as the machine has room for. The error is [trial.ErrGivenUp] once the budget has ended.

@@ -118,6 +118,7 @@ type Run struct {
 	operations       operationLearner
 	routes           routeState
 	realWaits        realWaits
+	memories         memories
 	places           *placeSearch // nil unless a person waits for the result
 	skippedTime      atomic.Int64 // a time.Duration
 	declinesByItself atomic.Bool  // see [gate.Question.DeclinesByItself]
@@ -126,8 +127,6 @@ type Run struct {
 	// hasWaitedOutLease is true once a trial has passed after its publisher had polled past an event for a long time. A
 	// slow poller is probed so late that a lease of half a minute ends first, and no event is ever late.
 	hasWaitedOutLease atomic.Bool
-	// sharedSetup is nil while each trial runs the setup itself.
-	sharedSetup atomic.Pointer[trial.SharedSetup]
 	// hasOverrunBudget is true once a trial has gone on beyond the time budget, because an event or effect was overdue.
 	hasOverrunBudget atomic.Bool
 }
@@ -163,9 +162,6 @@ func (r *Run) Execute(ctx context.Context) (report.Result, error) {
 func (r *Run) executePhases(ctx context.Context) (err error) {
 	if r.planDigest, err = planDigest(r.Target, r.Options); err != nil {
 		return err
-	}
-	if len(r.Options.Incidents) == 0 { // many an incident ends with a warning, and would run twice
-		r.sharedSetup.Store(&trial.SharedSetup{})
 	}
 	if err := r.recordBeforeFaults(ctx); err != nil || r.HasStoppedAtViolation() {
 		return err

@@ -104,7 +104,8 @@ func (j *Job) createSchemasByConsumers(ctx context.Context) (err error) {
 	t := &trial{scenario: scenario.Scenario{Replicas: 1}}
 	ctx, t.cancel = context.WithCancelCause(ctx)
 	defer t.cancel(nil)
-	if err := t.createComponentsWithoutServers(ctx, j); err != nil {
+	t.system = newSystem(ctx, j.launcher, t)
+	if err := t.createComponentsWithoutServers(j); err != nil {
 		return err
 	}
 	defer func() {

@@ -89,6 +89,7 @@ type Job struct {
 	poolerObstacles *PoolerObstacles
 	clockChoice     *ClockChoice
 	used            usedDatabase
+	standing        *standing
 
 	startedTrialCount int    // the number of trials that have begun
 	latestLogsDir     string // the log folder of the latest trial
@@ -115,7 +116,7 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 		SharedSchema: c.SharedSchema, ClassArchives: c.ClassArchives, Warn: c.Warn, Secrets: manifest.SecretsOf(c.Target).Forms(),
 	}
 	j := &Job{
-		launcher: launcher, eventReader: events, cannotBeJudged: c.CannotBeJudged, cannotConnect: c.CannotConnect,
+		launcher: launcher, standing: &standing{}, eventReader: events, cannotBeJudged: c.CannotBeJudged, cannotConnect: c.CannotConnect,
 		commitStyle: workload.NewCommitStyle(), usualStyle: c.UsualCommitStyle, login: cmp.Or(c.Login, &LoginChoice{}), startMonitor: cmp.Or(c.StartMonitor, NewStartMonitor()),
 		poolerObstacles: cmp.Or(c.PoolerObstacles, &PoolerObstacles{}), clockChoice: cmp.Or(c.ClockChoice, &ClockChoice{}),
 	}
@@ -140,10 +141,13 @@ func (j *Job) AwaitClassArchives(ctx context.Context) { j.launcher.ClassArchives
 // Execute runs one trial of a scenario, without retries. The baseline describes a fault-free run of the scenario's
 // workload, and may be nil. The outcome includes any history that was recorded, even if Execute returns an error.
 // An error means that the trial could not be carried out. The error is a *[TargetError] if the target is the
-// cause. Execute removes everything that the trial created, except the folder with the logs.
+// cause. Execute removes everything that the trial created, except the folder with the logs and a system that [Options.System] keeps.
 func (j *Job) Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o Options) (Outcome, error) {
 	s = withDefaultRefusalTimes(s, j.launcher.Target, j.launcher.Stack.Broker.Descriptor())
 	if slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Server == faults.Broker }) {
+		if err := j.EndSystem(); err != nil {
+			return Outcome{}, err
+		}
 		if err := j.launcher.Stack.UseOwnBroker(ctx); err != nil {
 			return Outcome{}, err
 		}
@@ -154,7 +158,7 @@ func (j *Job) Execute(ctx context.Context, s scenario.Scenario, baseline *proper
 	return j.executeWithAcceptedLogin(ctx, func() *trial { return &trial{scenario: s, baseline: baseline, options: o} })
 }
 
-// execute gives the trial its log folder, database and stream, runs it, and cleans up.
+// execute gives the trial a system, runs it, and ends or keeps that system.
 func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	ctx, t.cancel = context.WithCancelCause(ctx)
 	defer t.cancel(nil)
@@ -162,42 +166,71 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 		t.watcher = j.Watch()
 		defer func() { t.watcher.Ended(out) }()
 	}
-	if j.clockChoice.WhyReal() == "" && !t.options.RealClock {
-		t.isOnClock, j.launcher.Clock = true, j.launcher.Stack.Clock
-		defer func() { err, j.launcher.Clock = errors.Join(err, j.launcher.Clock.Reset()), nil }()
-	}
-	if err := t.createComponentsWithoutServers(ctx, j); err != nil {
+	if err := j.provideSystem(ctx, t); err != nil {
 		return Outcome{}, err
 	}
-	if out.LogsDir, err = j.createNextLogFolder(); err != nil {
-		return Outcome{}, err
+	s := t.system
+	detach := context.AfterFunc(ctx, func() { s.cancel(context.Cause(ctx)) })
+	out.LogsDir, out.IsFromStandingSystem = s.logsDir, t.isInStandingSystem
+	err = j.runInSystem(ctx, t, &out)
+	if exit := t.instances.ServiceError(); exit != nil { // any other error may only follow from this one
+		err = &PreparationError{exit}
 	}
-	defer func() {
-		err = errors.Join(err, t.instances.Release(), j.launcher.RemoveDataFolder())
-		out.OrdersFailedToOverlap = out.OrdersFailedToOverlap && err == nil
-	}()
-	defer func() { err = errors.Join(err, t.dropResources(context.WithoutCancel(ctx))) }()
-	defer func() {
-		if exit := t.instances.ServiceError(); exit != nil { // any other error may only follow from this one
-			err = &PreparationError{exit}
-		}
-	}()
-	prepare := func(context.Context) error { return j.prepare(ctx, t, &out) } // the stream outlasts this step
+	if err == nil && s.isRunning && detach() {
+		t.proxyBoard.Resume()
+		j.standing.system = s
+		return out, nil
+	}
+	err = errors.Join(err, s.end())
+	out.OrdersFailedToOverlap = out.OrdersFailedToOverlap && err == nil
+	return out, err
+}
+
+// provideSystem takes the standing system or begins a boot, and creates the components that need no server.
+func (j *Job) provideSystem(ctx context.Context, t *trial) (err error) {
+	t.isOnClock, t.keepsSystem = j.clockChoice.WhyReal() == "" && !t.options.RealClock, t.canShareSystem(j)
+	if t.system, err = j.takeSystem(ctx, t); err != nil {
+		return err
+	}
+	if t.isInStandingSystem = t.system != nil; !t.isInStandingSystem {
+		t.system = newSystem(context.WithoutCancel(ctx), j.launcher, t)
+		t.system.logsDir, err = j.createNextLogFolder()
+	}
+	if j.launcher.Clock = nil; t.isOnClock {
+		j.launcher.Clock = j.launcher.Stack.Clock
+	}
+	if err == nil {
+		err = t.createComponentsWithoutServers(j)
+	}
+	if err != nil {
+		return errors.Join(err, t.system.end())
+	}
+	return nil
+}
+
+func (j *Job) runInSystem(ctx context.Context, t *trial, out *Outcome) error {
+	prepare := func(context.Context) error { return j.prepare(t.system.ctx, t, out) } // the stream outlasts this step
+	if t.isInStandingSystem {
+		prepare = func(ctx context.Context) error { return j.joinSystem(ctx, t) }
+	}
 	if err := t.runUnlessGivenUp(ctx, func() bool { return false }, prepare); err != nil {
-		return out, err
+		return err
 	}
-	err = t.run(ctx, out.LogsDir)
+	err := t.run(ctx, out.LogsDir)
 	out.OrdersFailedToOverlap = err == nil && t.workload.OrdersFailedToOverlap()
 	if err == nil && t.live == nil && !t.limits.HasFaults {
 		t.workload.NoteCommitStyle()
 	}
 	out.PlayedScenario, out.History = t.playedScenario(), t.finishHistory()
+	if err == nil && t.live == nil && t.isInStandingSystem {
+		out.Stray, err = t.findStray(ctx, out.History)
+	}
 	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
 	out.WasEventPassedOver, out.NeedsRealClock = t.drain.WasEventPassedOver, t.skipper.IsSpoiled()
 	out.Observations.Refused, out.Observations.RefusedTLSByRole = t.instances.DescribeRefused(), t.instances.RefusedTLSByRole()
 	out.Observations.RefusedOfPublisher = t.instances.RefusedAddrsOf(j.launcher.PublisherRole())
 	out.Observations.MergedDatabases = t.instances.MergedDatabases(j.launcher.Target.Manifest)
-	return out, err
+	return err
 }
 
 // createResources creates the trial's data folder, database and stream.
@@ -280,8 +313,10 @@ type Options struct {
 	Origins *origins.Recorder
 	// IsEnough ends all waits of a trial that is not judged, once it is true of the history. It may be nil.
 	IsEnough func([]properties.Event) bool
-	// SharedSetup lets the trial begin from the result of an earlier trial's setup. It may be nil.
-	SharedSetup *SharedSetup
+	// System says whether the trial may use the job's standing system, and leave one. See [Outcome.IsFromStandingSystem].
+	System SystemUse
+	// NewApp restarts the app of a standing system, because it remembers the request.
+	NewApp bool
 	// State is what the trial begins from, in place of the manifest's setup. It may be nil.
 	State *State
 	// Learned is what the fault-free trial of the operations has shown, for a scenario that names operations.
@@ -311,7 +346,7 @@ type Outcome struct {
 	// PlayedScenario is the scenario without the segments that [Options.ShouldRunSegment] skipped. The history shows a run
 	// of this scenario.
 	PlayedScenario scenario.Scenario
-	// LogsDir is the folder with the log of each instance. The job removes the folder when the next trial begins.
+	// LogsDir is the folder with the log of each instance. The job removes the folder at its next boot.
 	LogsDir string
 	// DrainedSegmentCount is the number of segments in which all faults fired and the outbox then drained.
 	DrainedSegmentCount int
@@ -326,9 +361,10 @@ type Outcome struct {
 	// NeedsRealClock is true if the trial has skipped time, and a part of the target has not followed. The caller must execute
 	// the scenario again, and the job then uses the real clock.
 	NeedsRealClock bool
-	// HasReusedSetup is true if the trial began from [Options.SharedSetup]. Unless it passes, the caller must execute the scenario
-	// again without that option.
-	HasReusedSetup bool
+	// IsFromStandingSystem is true if earlier trials have used the same processes. What these remember may cause a violation, so only
+	// a boot can prove one. Stray says whether it may also have caused a pass.
+	IsFromStandingSystem bool
+	Stray                Stray
 	// OrdersFailedToOverlap is true if the transactions of two orders did not overlap as planned. This happens if the app
 	// commits with a different request than the job expected. The job has now learned the right request, so the
 	// caller should execute the scenario once more on the same job. The field is always false if Execute returns

@@ -40,8 +40,12 @@ func (j *Job) RunLive(ctx context.Context, onWire func(wire.Observation), use fu
 
 // RunLiveFrom is [Job.RunLive] for a trial that begins from a state, which may be nil.
 func (j *Job) RunLiveFrom(ctx context.Context, state *State, onWire func(wire.Observation), use func(context.Context, *Live) error) (Outcome, error) {
+	return j.runLive(ctx, Options{State: state}, onWire, use)
+}
+
+func (j *Job) runLive(ctx context.Context, o Options, onWire func(wire.Observation), use func(context.Context, *Live) error) (Outcome, error) {
 	return j.executeWithAcceptedLogin(ctx, func() *trial {
-		return &trial{scenario: scenario.Scenario{Replicas: 1}, options: Options{State: state}, live: &Live{onWire: onWire, use: use}}
+		return &trial{scenario: scenario.Scenario{Replicas: 1}, options: o, live: &Live{onWire: onWire, use: use}}
 	})
 }
 
@@ -66,8 +70,14 @@ func (l *Live) Start(ctx context.Context, roles ...faults.Role) error {
 	if err := l.Instances.Start(roles...); err != nil {
 		return err
 	}
-	return l.trial.awaitReady(ctx, roles...)
+	if err := l.trial.awaitReady(ctx, roles...); err != nil {
+		return err
+	}
+	return l.trial.rememberStartups(ctx, "")
 }
+
+// IsInStandingSystem reports whether earlier trials have used the same processes.
+func (l *Live) IsInStandingSystem() bool { return l.trial.isInStandingSystem }
 
 // CallsOf returns the requests and mails of one consumer program, or those of all for [faults.Consumer].
 func (l *Live) CallsOf(program faults.Role) []footprint.Call {

@@ -2,11 +2,9 @@ package trial
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"time"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
@@ -44,7 +42,7 @@ func LimitsFor(m targets.Target, s scenario.Scenario, o Options) outlook.Limits 
 
 // createComponentsWithoutServers creates the components of the trial that need no server, such as the recorder. The history's clock
 // starts here.
-func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err error) {
+func (t *trial) createComponentsWithoutServers(j *Job) (err error) {
 	l := j.launcher
 	t.launcher, t.used = l, &j.used
 	t.limits = LimitsFor(l.Target, t.scenario, t.options)
@@ -63,9 +61,14 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 	if l.Target.App.NamesOrders() {
 		t.commitLog.Names = ledger.NewRowNames(l.Target.Committed, t.limits.HasFaults)
 	}
-	t.instances, err = target.NewGroup(ctx, l.Target.App)
-	t.instances.OnMockRejection = t.recorder.ObserveRejection
-	t.instances.OnServiceExit, t.instances.Noun = t.cancel, brokers.Of(l.Target.Broker.Kind).Noun
+	if t.isInStandingSystem {
+		t.instances = t.system.trial.Load().instances
+		err = t.instances.UseRequestsOf(l.Target)
+	} else {
+		t.instances, err = target.NewGroup(t.system.ctx, l.Target.App)
+		t.instances.Noun, t.instances.Log, t.instances.RepeatsEarlyRequest = brokers.Of(l.Target.Broker.Kind).Noun, l.Log, manifest.HasOnlyRoutes(l.Target.Manifest)
+		t.system.connectGroup(t.instances, j.startMonitor)
+	}
 	if t.route != nil {
 		t.useRoute()
 	}
@@ -99,7 +102,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	if t.scenario.CountOnlyEvents {
 		t.recorder.CountOnlyEventsOf(j.eventReader)
 	}
-	t.proxyBoard = j.launcher.NewBoard(wire.Options{
+	t.boardOptions = wire.Options{
 		OnObservation: func(o wire.Observation) {
 			if caller := t.callerOn(o.Link); caller != "" {
 				t.recorder.ObserveCall(caller, o)
@@ -126,19 +129,14 @@ func (t *trial) createRemainingComponents(j *Job) {
 		Log:            l.Log,
 		IsOtherMessage: t.recorder.IsOtherMessage,
 		IsOfOtherOrder: t.recorder.IsOfOtherOrder,
-	})
+	}
 	t.health = nemesis.NewHealth(t.recorder, t.instances, t.notes.CollectErrorInDryRun)
 	g := t.instances
-	g.Board, g.Health, g.HasFaults, g.Log = t.proxyBoard, t.health, t.limits.HasFaults, l.Log
-	g.CountChanges, g.RepeatsEarlyRequest = t.countChanges, manifest.HasOnlyRoutes(l.Target.Manifest)
-	g.OnLaunch = func(id faults.Instance, pid int) { j.startMonitor.observeLaunch(t, id, pid) }
-	g.LastStartProgress = func(id faults.Instance) time.Duration {
-		return recorder.Ask(t.recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().LastStartProgress(id) })
+	if !t.isInStandingSystem {
+		g.Board = l.NewBoard(t.boardOptions)
 	}
-	g.RecordEvent = func(e properties.Event) {
-		t.recorder.Add(e)
-		j.startMonitor.observeProcess(t, e.Process)
-	}
+	t.proxyBoard = g.Board
+	g.HasFaults.Store(t.limits.HasFaults)
 	t.connections = &connections.Monitor{DB: t.db, Broker: l.Stack.Broker, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime, Log: l.Log}
 	t.ledgers = ledger.NewReader(ledger.Config{
 		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, Applied: t.appliedQueries(), Footprints: t.footprints(), PendingQuery: l.Target.Pending,
@@ -155,7 +153,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.prober.Leases = t.newLeaseGuard()
 	if t.isOnClock {
 		t.skipper = skipper.New(skipper.Config{
-			Choice: j.clockChoice, AreFaultsWaiting: func() bool { return t.nemesis.AreFaultsWaiting() }, IsDelayingPublish: t.isDelayingPublish,
+			Choice: j.clockChoice, HasSkippedBefore: t.isInStandingSystem, AreFaultsWaiting: func() bool { return t.nemesis.AreFaultsWaiting() }, IsDelayingPublish: t.isDelayingPublish,
 			Stack: l.Stack, Stream: t.stream, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime, Leases: t.prober.Leases,
 		})
 	}

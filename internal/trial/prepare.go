@@ -28,7 +28,6 @@ func (e *PreparationError) Unwrap() error { return e.Err }
 // services, restores a state, deploys a connector, runs the setup, and creates the remaining components.
 // If the setup fails, out gets the setup's history.
 func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
-	savesSetup := t.useSharedSetup(out)
 	t.restoreTime()
 	if err := t.createResources(ctx); err != nil {
 		return err
@@ -45,7 +44,7 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	}
 	isRestored := t.options.State != nil
 	hasPast := isRestored || len(t.launcher.Target.Setup) > 0 || j.used.mayPublish
-	if savesSetup = savesSetup && hasPast && !t.launcher.Target.Relay.Debezium.IsSet(); savesSetup || t.live != nil {
+	if t.keepsSystem || t.live != nil {
 		t.prepareSaving(ctx)
 	}
 	if t.launcher.Target.Relay.Debezium.IsSet() {
@@ -64,13 +63,15 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	if err := t.commitLog.Start(ctx); err != nil {
 		return err
 	}
-	if savesSetup && t.scenario.Sequences == 0 {
-		j.shareSetup(ctx, t)
-	}
 	// The history is still empty. The time so far must not count as the time that a role needs to start.
 	t.recorder.StartTime = t.recorder.Now()
 	t.createRemainingComponents(j)
-	if isRestored {
+	return j.ignoreEarlierWork(ctx, t, hasPast)
+}
+
+// ignoreEarlierWork keeps out of the ledgers what the setup or the state has brought.
+func (j *Job) ignoreEarlierWork(ctx context.Context, t *trial, hasPast bool) error {
+	if t.options.State != nil {
 		t.ledgers.StuckCount = j.used.countStuckInState(ctx, t)
 	}
 	if t.ledgers.IgnoreEarlierRows(ctx, hasPast); hasPast {
@@ -96,7 +97,8 @@ func (j *Job) runBeforeHistory(ctx context.Context, t *trial, out *Outcome, phas
 		return fmt.Errorf("make a folder for the logs of the %s: %w", phase, err)
 	}
 	s := &trial{scenario: scenario.Scenario{Replicas: t.scenario.Replicas}, dryRun: t.dryRun, cancel: t.cancel, loginWatcher: t.loginWatcher, db: t.db, stream: t.stream}
-	if err := s.createComponentsWithoutServers(ctx, j); err != nil {
+	s.system = newSystem(ctx, j.launcher, s)
+	if err := s.createComponentsWithoutServers(j); err != nil {
 		return err
 	}
 	s.commitLog.Names = nil // the rows of the setup belong to no order

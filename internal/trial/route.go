@@ -45,7 +45,7 @@ func (j *Job) executeRoute(ctx context.Context, s scenario.Scenario, baseline *p
 		r = r.ForResend()
 	}
 	s.Route = r.Name
-	o.State, o.SharedSetup, o.ReadsControls, o.Learned.Outbox = o.Route.State, nil, false, r.Outbox
+	o.State, o.ReadsControls, o.Learned.Outbox = o.Route.State, false, r.Outbox
 	target := r.Target(j.launcher.Target)
 	target.App.Place = slices.Concat(o.Route.Session, target.App.Place)
 	for _, login := range o.Route.Logins { // a trial that begins from a state runs no setup
@@ -109,9 +109,15 @@ type Observer func(context.Context, *Observed) error
 
 // ObserveRequests is [Job.RunLiveFrom] for the key requests. All processes are ready when it calls use.
 func (j *Job) ObserveRequests(ctx context.Context, state *State, use Observer) error {
+	return j.ObserveRequestsWith(ctx, Options{State: state}, use)
+}
+
+// ObserveRequestsWith is [Job.ObserveRequests] with the options State, System and NewApp. To leave the system standing, use must
+// leave it at rest.
+func (j *Job) ObserveRequestsWith(ctx context.Context, options Options, use Observer) error {
 	_, err := j.withTarget(manifest.WithoutOrders(j.launcher.Target), func(j *Job) (Outcome, error) {
 		o := &Observed{}
-		return j.RunLiveFrom(ctx, state, o.observe, func(ctx context.Context, l *Live) error {
+		return j.runLive(ctx, options, o.observe, func(ctx context.Context, l *Live) error {
 			if err := o.start(ctx, l); err != nil {
 				return err
 			}

@@ -95,6 +95,9 @@ func (t *trial) startInstances(ctx context.Context, pace scenario.Pace) error {
 	if err := t.awaitReady(ctx, roles...); err != nil {
 		return err
 	}
+	if err := t.rememberStartups(ctx, pace); err != nil {
+		return err
+	}
 	if err := t.cluster.BeginLag(ctx); err != nil {
 		return err
 	}

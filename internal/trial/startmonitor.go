@@ -50,16 +50,6 @@ func (m *StartMonitor) Status() (underWay int, cost time.Duration) {
 	return len(m.underWay), cost
 }
 
-// costOfAllRoles returns the processor time that one start of each role takes.
-func (m *StartMonitor) costOfAllRoles() (cost time.Duration) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, d := range m.costByRole {
-		cost += d
-	}
-	return cost
-}
-
 // observeLaunch takes note of the id of a process that is starting on this machine.
 func (m *StartMonitor) observeLaunch(t *trial, id faults.Instance, pid int) {
 	m.mu.Lock()

@@ -50,7 +50,7 @@ type stateSaver struct {
 func (l *Live) SaveState(ctx context.Context) (*State, error) { return l.trial.saveState(ctx) }
 
 func (t *trial) saveState(ctx context.Context) (_ *State, err error) {
-	saver := &t.stateSaver
+	saver := &t.system.stateSaver
 	saver.mu.Lock()
 	defer saver.mu.Unlock()
 	if saver.err != nil {
@@ -78,23 +78,23 @@ func (t *trial) saveState(ctx context.Context) (_ *State, err error) {
 // prepareSaving needs databases to which the target has not written yet.
 func (t *trial) prepareSaving(ctx context.Context) {
 	for _, db := range t.db.All() {
-		saver, err := database.NewSaver(ctx, t.launcher.Stack.Database, db, t.stateSaver.last.contentByOwner[db.Owner()])
+		saver, err := database.NewSaver(ctx, t.launcher.Stack.Database, db, t.system.stateSaver.last.contentByOwner[db.Owner()])
 		if err != nil {
-			t.stateSaver.err = err
+			t.system.stateSaver.err = err
 			return
 		}
-		t.stateSaver.databases = append(t.stateSaver.databases, saver)
+		t.system.stateSaver.databases = append(t.system.stateSaver.databases, saver)
 	}
 }
 
 // watchSetup calls run, and notes what a state has to know of the time before the commit log.
 func (t *trial) watchSetup(ctx context.Context, run func() error) error {
-	for _, saver := range t.stateSaver.databases {
+	for _, saver := range t.system.stateSaver.databases {
 		inner := run
 		run = func() error { return saver.Watch(ctx, inner) }
 	}
 	// Each trial deploys its connector, which creates the slot.
-	if err := run(); err != nil || len(t.stateSaver.databases) == 0 || t.launcher.Target.Relay.Debezium.IsSet() {
+	if err := run(); err != nil || len(t.system.stateSaver.databases) == 0 || t.launcher.Target.Relay.Debezium.IsSet() {
 		return err
 	}
 	session, err := t.db.OpenSession(ctx)
@@ -107,7 +107,7 @@ func (t *trial) watchSetup(ctx context.Context, run func() error) error {
 		slots, err = lister.ListLogicalSlots(ctx)
 	}
 	// No other trial would read a slot that is named after this one's database.
-	t.stateSaver.last.slots = slices.DeleteFunc(slots, func(s database.LogicalSlot) bool { return strings.Contains(s.Name, t.db.Name()) })
+	t.system.stateSaver.last.slots = slices.DeleteFunc(slots, func(s database.LogicalSlot) bool { return strings.Contains(s.Name, t.db.Name()) })
 	return err
 }
 
@@ -138,7 +138,7 @@ func (t *trial) restoreState(ctx context.Context) error {
 		}
 	}
 	t.instances.UseSetupValues(s.setupValues)
-	t.stateSaver.last = *s
+	t.system.stateSaver.last = *s
 	return errors.Join(t.restoreSlots(ctx, s.slots), t.launcher.RestoreFiles(s.files), t.launcher.RestoreKeys(ctx, t.instances, s.keys))
 }
 
@@ -154,4 +154,15 @@ func (t *trial) restoreSlots(ctx context.Context, slots []database.LogicalSlot) 
 		}
 	}
 	return db.SkipToEndOfLog(ctx)
+}
+
+// WithWorkOf returns the state once the work that it had left is done. The later state is what a standing system had that long after it
+// got s. That system's clock is ahead, so only the tables of the work come from it: a heartbeat's lease would lie in the future.
+func (s State) WithWorkOf(later State, tables []string, took time.Duration) *State {
+	contentByOwner := map[string]*database.Content{}
+	for owner, content := range later.contentByOwner {
+		contentByOwner[owner] = s.contentByOwner[owner].WithTablesOf(content, tables)
+	}
+	later.contentByOwner, later.time = contentByOwner, s.time.Add(took)
+	return &later
 }

@@ -72,7 +72,15 @@ type trial struct {
 	connections *connections.Monitor
 	skipper     *skipper.Skipper // nil unless isOnClock is true
 	isOnClock   bool
-	stateSaver  stateSaver
+
+	system       *system
+	boardOptions wire.Options
+	// keepsSystem means that the trial tries to leave its system standing. isInStandingSystem means that an earlier trial has.
+	keepsSystem, isInStandingSystem bool
+	// inherited lists the instances whose processes the trial has taken over.
+	inherited []*target.Instance
+	// hasDrained is true once the last wait has ended with nothing missing.
+	hasDrained bool
 
 	// trafficOrders are the tokens for the orders that go on while a poison event waits for the alarm.
 	trafficOrders      []string
@@ -94,7 +102,7 @@ type trial struct {
 }
 
 // run starts the target, places the orders, waits for the outbox, stops the target and reads the ledgers. When run
-// returns, every process of the target is dead and every connection is closed.
+// returns, every process of the target is dead and every connection is closed, or else the system is suspended.
 func (t *trial) run(ctx context.Context, logs string) error {
 	t.recordHistoryHeader()
 	err := t.runWithTargetProcesses(ctx, logs, func(ctx context.Context) error {
@@ -141,18 +149,23 @@ func (t *trial) run(ctx context.Context, logs string) error {
 	return t.commitLog.Record(ctx, t.ledgers)
 }
 
-// runWithTargetProcesses prepares the target's processes, arms the faults, and calls play. It then stops the processes, even after a panic.
+// runWithTargetProcesses prepares the target's processes, arms the faults, and calls play. It then stops or suspends the processes.
 func (t *trial) runWithTargetProcesses(ctx context.Context, logs string, play func(context.Context) error) (err error) {
+	if t.isInStandingSystem {
+		t.takeOver()
+	}
 	stopNemesis := t.nemesis.Start(ctx)
 	defer func() {
 		stopNemesis() // the nemesis stops first, or it would restart the processes that are killed now
-		err = errors.Join(err, t.instances.Stop(), t.options.Origins.End())
+		if t.system.isRunning = err == nil && t.suspendForNextTrial(ctx); !t.system.isRunning {
+			err = errors.Join(err, t.instances.Stop(), t.options.Origins.End())
+		}
 		t.workload.Wait()
 		t.scheduler.Wait()
 		t.cluster.StopFollowing()
 		t.skipper.Close()
 	}()
-	if err := t.launcher.AddInstancesToGroup(t.instances, t.scenario, t.db, t.stream, logs); err != nil {
+	if err := t.addInstances(logs); err != nil {
 		return err
 	}
 	if err := t.options.Origins.Prepare(t.launcher, t.instances); err != nil {
@@ -167,12 +180,29 @@ func (t *trial) runWithTargetProcesses(ctx context.Context, logs string, play fu
 	if err := t.proxyBoard.ScheduleFaults(t.scenario.Faults); err != nil {
 		return fmt.Errorf("arm the faults: %w", err)
 	}
+	t.proxyBoard.Resume()
 	defer t.startScheduler(ctx)()
 	err = t.playWatched(ctx, play)
 	if t.skipper.Check(); err != nil {
 		return err
 	}
 	return t.connections.RecordUnproxiedConnections(ctx)
+}
+
+// addInstances gives a system that may be kept the instances that later trials need too.
+func (t *trial) addInstances(logs string) error {
+	if t.isInStandingSystem {
+		return nil
+	}
+	own := target.InstanceCountByRole(t.launcher.Target, t.scenario)
+	if !t.keepsSystem {
+		return t.launcher.AddInstancesToGroup(t.instances, t.scenario, own, t.db, t.stream, logs)
+	}
+	all := target.MostInstancesByRole(t.launcher.Target, t.scenario, ContestRelays)
+	if err := t.launcher.AddInstancesToGroup(t.instances, t.scenario, all, t.db, t.stream, logs); err != nil {
+		return err
+	}
+	return t.instances.UseOnly(own, func(faults.Instance) bool { return false })
 }
 
 // awaitReplicationSlotEvidence waits until the history has enough data to judge the replication slot properties that the
@@ -199,6 +229,7 @@ func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) 
 	if complete && !t.drain.HasUnfiredFault() {
 		t.drainedSegmentCount++
 	}
+	t.hasDrained = complete && result.Restless+result.Requeued == ""
 	t.recordDrain(result)
 	return complete, t.readAlarmAfterDrain(ctx, complete)
 }
@@ -253,7 +284,7 @@ func (t *trial) finishHistory() []properties.Event {
 		t.recorder.AddProblem(fmt.Sprintf("the links carried more than %d messages: the history lacks the later ones", limit))
 	}
 	t.recorder.Add(properties.Event{Kind: properties.KindEnd})
-	events := t.recorder.History()
+	events := slices.Clip(t.recorder.History()) // the recorder of a standing system goes on
 	WriteScenarioToHeader(events[0].Trial, t.playedScenario())
 	events[0].Trial.Orders = slices.Concat(withOperations(events[0].Trial.Orders, t.commitLog.Operations), t.trafficOrders[:t.placedTrafficCount], t.prober.PlacedOrders)
 	for _, e := range events {

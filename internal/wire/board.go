@@ -60,6 +60,7 @@ type Board struct {
 	tlsArrivalCount      atomic.Int64    // the reads from clients that are offered TLS; a handshake reaches no link
 	ownBacklog           backlog.Tracker // that of the links' listeners
 	checkSilence         func() error    // [CheckSilence], which runs when the first silence fault fires
+	clientDelay          atomic.Pointer[func() time.Duration]
 
 	mu                 sync.Mutex // guards the fields below, and every link and connection
 	closed             bool
@@ -67,6 +68,8 @@ type Board struct {
 	connCount          int
 	arrivalCount       int // see [SkipRoom.Arrivals]
 	stateChangeSignal  chan struct{}
+	resumed            chan struct{} // nil unless the Board is suspended
+	suspendsReads      bool          // the argument of [Board.Suspend]
 	network            linkRegistry
 	faults             []*armedFault
 	serverFaults       []*armedFault // the faults on a server that have fired and are not healed
@@ -82,7 +85,7 @@ func New(o Options) *Board {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Board{
+	b := &Board{
 		options: o,
 		// This Toxiproxy API server has no listener and no metrics. The server exists only because Toxiproxy needs
 		// one to create proxies.
@@ -91,6 +94,8 @@ func New(o Options) *Board {
 		triggers:        newTriggerIndex(),
 		checkSilence:    sync.OnceValue(CheckSilence),
 	}
+	b.clientDelay.Store(&o.ClientDelay)
+	return b
 }
 
 // ScheduleFaults sets the faults to inject in the trial. Call it once, before any traffic starts. If any fault is invalid,
@@ -121,6 +126,7 @@ func (b *Board) Close() error {
 	defer b.setupMu.Unlock()
 	b.mu.Lock()
 	b.closed = true
+	b.resume()
 	err := closeBlackHoles(b.blackHoles)
 	b.blackHoles = nil
 	var links []*link
@@ -134,12 +140,7 @@ func (b *Board) Close() error {
 			handed = append(handed, c.handed)
 		}
 	}
-	for _, f := range b.faults {
-		if f.timer != nil && f.timer.Stop() {
-			b.faultTimers.Done()
-		}
-		f.timer = nil
-	}
+	b.stopFaultTimers()
 	b.notifyChange()
 	b.mu.Unlock()
 

@@ -43,3 +43,12 @@ func (f *armedFault) fireAfter(d time.Duration, c *conn, m *numberedEvent) {
 		}
 	})
 }
+
+func (b *Board) stopFaultTimers() {
+	for _, f := range b.faults {
+		if f.timer != nil && f.timer.Stop() {
+			b.faultTimers.Done()
+		}
+		f.timer = nil
+	}
+}

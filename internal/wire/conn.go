@@ -38,6 +38,7 @@ type conn struct {
 	keepClientSideOpen bool   // the client's side stays open although the connection is dead
 	runningForwarders  int    // the number of directions whose forwarding goroutine still runs
 
+	isOfEarlierTrial    bool   // the connection was dead before [Board.Renew]
 	isReplicationStream bool   // the server has started to stream its WAL
 	hasLostServer       bool   // the server has exited, so no request may go out any more
 	shutdownNotice      string // the notice with which the server has announced its shutdown to the client

@@ -61,7 +61,7 @@ type FiredFault struct {
 func (c *conn) notifyObserver(what string, m *numberedEvent) {
 	b := c.board
 	b.notifyChange()
-	if b.options.OnObservation == nil {
+	if b.options.OnObservation == nil || c.isOfEarlierTrial {
 		return
 	}
 	o := Observation{Link: c.link.name, ConnID: c.id, Kind: what}

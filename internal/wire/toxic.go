@@ -110,10 +110,13 @@ func (h *connDirection) runForwardingLoop(stub *toxics.ToxicStub) {
 				continue
 			}
 		}
-		if delay := h.conn.board.options.ClientDelay; arrived != nil && h.dir == frame.FromClient && delay != nil {
+		if delay := *h.conn.board.clientDelay.Load(); arrived != nil && h.dir == frame.FromClient && delay != nil {
 			time.Sleep(delay())
 		}
 		mu.Lock()
+		if arrived != nil {
+			h.conn.awaitResume()
+		}
 		if ended {
 			in = nil
 			h.markSenderClosed()

@@ -43,6 +43,9 @@ func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
 	return ""
 }
 
+// EndSystem implements [sweep.Job].
+func (*Job) EndSystem() error { return nil }
+
 // Execute plays one trial.
 func (j *Job) Execute(_ context.Context, s scenario.Scenario, baseline *history.Baseline, o trial.Options) (trial.Outcome, error) {
 	t, target := &playedTrial{options: o, world: newWorld(j.Outbox)}, j.Target

@@ -64,7 +64,9 @@ func StartsOf(events []history.Event) (s Starts) {
 			nextCauseByInstance[e.Process.Instance] = StartAfterExit
 		case e.Process.What == history.ProcessStarted:
 			instance := e.Process.Instance
-			s.addCount(StartCount{history.RoleOf(instance), cmp.Or(nextCauseByInstance[instance], StartForTrial), 1})
+			if !e.Process.IsInherited {
+				s.addCount(StartCount{history.RoleOf(instance), cmp.Or(nextCauseByInstance[instance], StartForTrial), 1})
+			}
 			nextCauseByInstance[instance] = StartForBatch // a batch is the only cause that leaves no event of its own
 		}
 	}

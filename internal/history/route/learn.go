@@ -55,7 +55,7 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 		r.First = changeOf(slices.MinFunc(firsts, func(a, b write) int { return a.position - b.position }).Change)
 	}
 	r.Outputs = lists.Keep(r.Outputs, func(o Output) bool { return len(o.Due) > 0 })
-	r.Outbox, r.Changes = d.outbox, l.ownChanges()
+	r.Outbox, r.Changes, r.footprint = d.outbox, l.ownChanges(), l.Background.ChangesOf(l.Calls[0], l.Activity)
 	r.commitsLate = slices.ContainsFunc(d.writes, func(w write) bool { return w.at > l.Calls[0].AnsweredAt })
 	if r.useStoredIDs(events, rows); isCounted {
 		r.learnMarks(l.Commits)

@@ -50,6 +50,8 @@ type Route struct {
 	Resend   *Resend
 	IsResent bool
 
+	// footprint has the changes that the app has committed before its answer.
+	footprint []Change
 	// commitsLate means that the request's work goes on after its answer.
 	commitsLate bool
 	// mayLeaveGhost means that a message without an idempotency key precedes its commit.

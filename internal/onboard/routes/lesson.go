@@ -35,10 +35,14 @@ type lesson struct {
 	judged *trial.Route
 	// newStates tells a payment from a cancellation at the same path, even if their events have one type.
 	newStates []string
+	outbox    []string
+	// rest is what the service has done before the request, about the earlier ones.
+	rest               route.Activity
+	isInStandingSystem bool
 }
 
 // takeLesson sends the request alone. If that does not work, it tries again with the request's session.
-func (p *playback) takeLesson(ctx context.Context, job sweep.RequestObserver, s sample) (*lesson, error) {
+func (p *playback) takeLesson(ctx context.Context, job lessonJob, s sample) (*lesson, error) {
 	alone, err := p.tryLesson(ctx, job, s, nil)
 	if err != nil || alone.hasWorked() && alone.isSilent() {
 		return alone, err
@@ -64,17 +68,27 @@ func (l *lesson) hasLostFootprint() bool {
 	return l.isDurable && l.isSilent() && l.Background.FootprintOf(l.Calls[0], l.Activity) == ""
 }
 
-func (p *playback) tryLesson(ctx context.Context, job sweep.RequestObserver, s sample, session []manifest.Request) (*lesson, error) {
-	b, isLearned := p.background, false
-	l := &lesson{sample: &s, Lesson: route.Lesson{Background: b}, oldRows: p.oldRows, session: session}
-	err := job.ObserveRequests(ctx, s.state, func(ctx context.Context, o *trial.Observed) (err error) {
-		if err := o.AwaitRest(ctx, b); err != nil {
-			return err
-		}
-		if err := o.DB.SeparateSequences(ctx); err != nil { // so a number names one row, in the trials too
-			return err
-		}
-		if l.stateAtRest, err = o.SaveState(ctx); err != nil {
+// tryLesson repeats the lesson on a boot if the standing processes may have kept it from showing all.
+func (p *playback) tryLesson(ctx context.Context, job lessonJob, s sample, session []manifest.Request) (*lesson, error) {
+	l, err := p.tryLessonOnce(ctx, job, s, session)
+	if err != nil || !l.isInStandingSystem || p.isLikePass(l) {
+		return l, err
+	}
+	return p.tryLessonOnce(ctx, job.onBoot(), s, session)
+}
+
+// isLikePass reports whether the request has done all that it did in the pass, and nothing of the earlier requests is mixed in.
+func (p *playback) isLikePass(l *lesson) bool {
+	if !l.hasWorked() || !l.HasAll(p.background.ChangesOf(l.Call, p.activity), l.Calls[0]) {
+		return false
+	}
+	return p.background.BacklogAt(l.SentAt, p.activity, l.outbox).IsClearedBy(l.rest, l.Activity)
+}
+
+func (p *playback) tryLessonOnce(ctx context.Context, job lessonJob, s sample, session []manifest.Request) (*lesson, error) {
+	l, isLearned := &lesson{sample: &s, Lesson: route.Lesson{Background: p.background}, oldRows: p.oldRows, session: session}, false
+	err := job.observe(ctx, s.state, l, func(ctx context.Context, o *trial.Observed) (err error) {
+		if err := l.saveStateAtRest(ctx, o); err != nil {
 			return err
 		}
 		if l.Lesson, err = l.send(ctx, o, s.request, 1); err != nil {
@@ -93,9 +107,49 @@ func (p *playback) tryLesson(ctx context.Context, job sweep.RequestObserver, s s
 	}
 	r, err := l.routeFor(manifest.Route{})
 	if err == nil {
-		l.entry, l.newStates = r.Entry(), r.NewStates()
+		l.entry, l.newStates, l.outbox = r.Entry(), r.NewStates(), r.Outbox
 	}
 	return l, err
+}
+
+func (l *lesson) saveStateAtRest(ctx context.Context, o *trial.Observed) (err error) {
+	if err := o.AwaitRest(ctx, l.Background); err != nil {
+		return err
+	}
+	if l.rest, err = o.Activity(ctx, 0, false); err != nil {
+		return err
+	}
+	if err := o.DB.SeparateSequences(ctx); err != nil { // so a number names one row, in the trials too
+		return err
+	}
+	if l.stateAtRest, err = o.SaveState(ctx); err == nil && o.IsInStandingSystem() {
+		l.stateAtRest = l.state.WithWorkOf(*l.stateAtRest, l.Background.TablesOfWork(l.rest), l.Background.RestTime)
+	}
+	return err
+}
+
+// lessonJob is a job with the way in which its lessons use its standing system.
+type lessonJob struct {
+	sweep.RequestObserver
+	use trial.SystemUse
+}
+
+func (j lessonJob) onBoot() lessonJob { return lessonJob{j.RequestObserver, j.use.OnBoot()} }
+
+// observe calls use in a system that has the state. A refused request leaves that system standing.
+func (j lessonJob) observe(ctx context.Context, state *trial.State, l *lesson, use trial.Observer) (refusal error) {
+	options := trial.Options{State: state, System: j.use}
+	if len(l.session) > 0 { // no other lesson may find that session in the app's memory
+		options.System = trial.BootAndEnd
+	}
+	err := j.ObserveRequestsWith(ctx, options, func(ctx context.Context, o *trial.Observed) error {
+		l.isInStandingSystem, refusal = o.IsInStandingSystem(), use(ctx, o)
+		if options.System == trial.BootAndEnd || refusal != nil && describeTargetError(ctx, refusal) == "" {
+			return refusal
+		}
+		return o.AwaitRest(ctx, l.Background)
+	})
+	return cmp.Or(err, refusal)
 }
 
 func describeTargetError(ctx context.Context, err error) string {
@@ -190,14 +244,18 @@ func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
 }
 
 // tryToRepeat sets [trial.Route.Repeated], or says why not.
-func (l *lesson) tryToRepeat(ctx context.Context, job sweep.RequestObserver) (obstacle string, _ error) {
+func (l *lesson) tryToRepeat(ctx context.Context, job lessonJob) (obstacle string, _ error) {
 	var seen route.Lesson
+	isFirstRefused := false
 	request := l.judged.FreshRequest(l.Lesson)
-	err := job.ObserveRequests(ctx, l.stateAtRest, func(ctx context.Context, o *trial.Observed) (err error) {
+	err := job.observe(ctx, l.stateAtRest, l, func(ctx context.Context, o *trial.Observed) (err error) {
 		seen, err = l.send(ctx, o, request, repeatCount)
+		isFirstRefused = len(o.Calls()) < 2
 		return err
 	})
-	if why := describeTargetError(ctx, err); why != "" {
+	if why := describeTargetError(ctx, err); why != "" && l.isInStandingSystem && isFirstRefused { // its login may have expired
+		return l.tryToRepeat(ctx, job.onBoot())
+	} else if why != "" {
 		return why, nil
 	} else if err != nil {
 		return "", err

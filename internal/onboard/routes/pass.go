@@ -55,6 +55,8 @@ type playback struct {
 	samples    []*sample
 	background route.Background
 	oldRows    []route.OldRow
+	// activity is all that the service has done.
+	activity route.Activity
 	// failureByName has the end of a sentence about each route's last failed request.
 	failureByName map[string]string
 	notes         []string
@@ -120,6 +122,7 @@ func play(ctx context.Context, live *trial.Observed, from source) (*playback, er
 	for i, r := range p.played {
 		p.played[i].isDurable = p.background.FootprintOf(r.Call, activity) != ""
 	}
+	p.activity = activity
 	p.keepOneOfEachKind(activity)
 	return &p.playback, err
 }

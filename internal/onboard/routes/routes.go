@@ -95,9 +95,20 @@ func baseName(name string) string {
 func (f *finder) takeLessons(ctx context.Context) error {
 	var done atomic.Int32
 	f.lessons = make([]*lesson, len(f.samples))
+	// A request that stores nothing may leave something in the app's memory, on which another must not come to rely.
+	var durable, others []int
+	for i, s := range f.samples {
+		if s.isDurable {
+			durable = append(durable, i)
+		} else {
+			others = append(others, i)
+		}
+	}
+	turns := slices.Concat(durable, others)
 	f.run.ReportProgress("routes", 0, len(f.samples))
-	return f.run.OnJobs(ctx, len(f.samples), func(ctx context.Context, job sweep.RequestObserver, i int) (err error) {
-		f.lessons[i], err = f.takeLesson(ctx, job, *f.samples[i])
+	return f.run.OnJobs(ctx, len(turns), func(ctx context.Context, job sweep.RequestObserver, turn int) (err error) {
+		i := turns[turn]
+		f.lessons[i], err = f.takeLesson(ctx, lessonJob{job, f.run.SystemUse()}, *f.samples[i])
 		f.run.ReportProgress("routes", int(done.Add(1)), len(f.samples))
 		return err
 	})
@@ -239,7 +250,7 @@ func (f *finder) findOrder(ctx context.Context, name string) error {
 	slices.SortStableFunc(candidates, func(a, b *lesson) int { return route.CompareAsOrders(a.judged.Route, b.judged.Route) })
 	for _, l := range candidates[:min(len(candidates), maxTriedOrders)] {
 		err := f.run.OnJobs(ctx, 1, func(ctx context.Context, job sweep.RequestObserver, _ int) error {
-			why, err := l.tryToRepeat(ctx, job)
+			why, err := l.tryToRepeat(ctx, lessonJob{job, f.run.SystemUse()})
 			f.run.Options.Log.Debug("route tried as an order", "route", l.judged.Name, "obstacle", why)
 			return err
 		})

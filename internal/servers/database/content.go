@@ -61,6 +61,8 @@ type Copier interface {
 	View(ctx context.Context, use func(View) error) error
 	// Write deletes some rows, inserts others and sets the counters. It fires no trigger, and checks no foreign key.
 	Write(ctx context.Context, deleted, inserted []*TableRows, counters Counters) error
+	// Rewrite is Write for a database that is in use. It sets no counter back, and fails if it has to wait for a lock.
+	Rewrite(ctx context.Context, deleted, inserted []*TableRows, counters Counters) error
 	// Load replaces all tables by those of the dump.
 	Load(ctx context.Context, d *Dump) error
 	// ForgetCommits lets [CommitLog.WatchCommits] begin anew.
@@ -164,14 +166,4 @@ func withDumpPath(use func(path string) error) error {
 		return err
 	}
 	return errors.Join(use(filepath.Join(dir, "dump.sql")), os.RemoveAll(dir))
-}
-
-// HasText reports whether a copied row contains the text.
-func (c *Content) HasText(text string) bool {
-	for _, rows := range c.rowsByTable {
-		if rows != nil && slices.ContainsFunc(rows.Chunks, func(chunk string) bool { return strings.Contains(chunk, text) }) {
-			return true
-		}
-	}
-	return false
 }

@@ -60,6 +60,13 @@ func NewSaver(ctx context.Context, server Server, db Database, restored *Content
 		*s.last = *restored
 	}
 	s.last.signature = s.catalog.Signature
+	s.beginChanges()
+	return s, nil
+}
+
+// beginChanges needs a database that holds the last copy.
+func (s *Saver) beginChanges() {
+	clear(s.changesByTable)
 	for name, t := range s.catalog.Tables {
 		switch rows := s.last.rowsByTable[name]; {
 		case rows == nil && t.IsLarge:
@@ -68,7 +75,6 @@ func NewSaver(ctx context.Context, server Server, db Database, restored *Content
 			s.changesByTable[name] = &changedRows{keys: map[string]bool{}, restoredCondition: rows.Condition}
 		}
 	}
-	return s, nil
 }
 
 // Watch calls write, which changes the database before its commit log begins.

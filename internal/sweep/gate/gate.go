@@ -1,7 +1,8 @@
 // Package gate decides from a scenario's trials so far whether to report one of them, to execute another, or to say unknown.
 // Every judged trial of a run passes it. It executes nothing and keeps no state.
 //
-// The first trial takes shortcuts, and its pass counts unless it may have ended a lease. A violation counts only if no shortcut
+// The first trial takes shortcuts, and its pass counts unless it may have ended a lease, or its request has strayed.
+// A violation counts only if no shortcut
 // of its trial may have caused it. It is dropped only if a shortcut explains it, and a trial without that shortcut does not show it.
 package gate
 
@@ -38,6 +39,8 @@ type Decision struct {
 	Judgement properties.Judgement
 	// Confirmed and Refuted list the properties whose violation has and has not outlasted a real timer.
 	Confirmed, Refuted []string
+	// IsRemembered means that the workload fails without any fault in processes that have had it before.
+	IsRemembered bool
 }
 
 // MaxTries is how often in a row a trial is attempted while the servers fail.
@@ -49,7 +52,7 @@ func Decide(q Question, trials []Trial) Decision {
 		return Decision{Step: Execute, Scenario: q.Scenario, Options: q.fastOptions()}
 	}
 	s := state{q, trials, trials[len(trials)-1]}
-	if s.last.Reason == SetupControl { // it has another scenario, so nothing repeats it
+	if s.last.Reason == StandingControl { // it has another scenario, so nothing repeats it
 		return s.conclude(len(trials) - 2)
 	}
 	for _, r := range rules() {
@@ -77,8 +80,8 @@ func (s state) hasRepeatedFor(reasons ...Reason) bool {
 }
 
 func (s state) scenarioFor(r Reason) scenario.Scenario {
-	if r == SetupControl {
-		return s.trials[s.failureOnSharedSetup()].Scenario.Calm()
+	if r == StandingControl {
+		return s.trials[s.failureInStandingSystem()].Scenario.Calm()
 	}
 	return s.Scenario
 }
@@ -96,7 +99,7 @@ func (s state) conclude(final int) Decision {
 			chosen = i
 		}
 	}
-	d := Decision{Step: Report, Index: chosen, Judgement: s.provenJudgement(s.trials[chosen])}
+	d := Decision{Step: Report, Index: chosen, Judgement: s.provenJudgement(s.trials[chosen]), IsRemembered: s.isRemembered()}
 	if s.trials[chosen].hasFailed() && d.Judgement.Verdict != properties.Fail {
 		d.Step = SayUnknown
 	}

@@ -18,10 +18,10 @@ import (
 )
 
 var (
-	cell   = Question{Purpose: ForCell}
-	chain  = Question{Purpose: ForChain}
-	shared = Question{SharedSetup: &trial.SharedSetup{}}
-	short  = Question{Purpose: ForCell, ExpectsViolation: true}
+	cell     = Question{Purpose: ForCell}
+	chain    = Question{Purpose: ForChain}
+	standing = Question{Purpose: ForCell, System: trial.ReuseSystem}
+	short    = Question{Purpose: ForCell, ExpectsViolation: true}
 )
 
 var stepsOverLease = has(history.Event{Clock: &history.ClockSkip{By: time.Minute, MayEndLease: true}})
@@ -88,10 +88,14 @@ var rows = map[string]struct {
 	"a loss beside a decline":     {Question{DeclinesByItself: true}, []traits{{declines("o1"), loses}}, "fail 0"},
 	"a known decline":             {short, []traits{{declines("o1"), wellKnown}}, "fail 0"},
 
-	"a pass on a shared setup": {shared, []traits{{}}, "pass 0"},
-	"a bug on a shared setup":  {shared, []traits{{loses}}, "shared-setup fail 1"},
-	"a broken shared setup":    {shared, []traits{{loses}, {}, {loses}}, "shared-setup setup-control pass 1"},
-	"a race on a shared setup": {shared, []traits{{loses}, {}}, "shared-setup setup-control unknown 0"},
+	"a pass in a standing system": {standing, []traits{{}}, "pass 0"},
+	"a bug in a standing system":  {standing, []traits{{loses}}, "standing-system fail 1"},
+	"a known bug there":           {standing, []traits{{loses, wellKnown}}, "fail 0"},
+	"a remembered request":        {standing, []traits{{loses}, {}, {loses}}, "standing-system standing-control pass 1"},
+	"a race in a standing system": {standing, []traits{{loses}, {}}, "standing-system standing-control unknown 0"},
+	"a cache that hides a bug":    {standing, []traits{{strays}, {loses}}, "standing-system fail 1"},
+	"a cache that skips an event": {standing, []traits{{strays, loses, wellKnown}, {}}, "standing-system pass 1"},
+	"no verdict there":            {standing, []traits{{open}, {}}, "inconclusive pass 1"},
 
 	"a lock that ends":          {cell, []traits{{skips, locks, loses}, {locks}}, "real-timer pass 1"},
 	"a lock in a chain":         {chain, []traits{{skips, locks, loses}, {locks}}, "real-timer pass 1"},
@@ -165,7 +169,7 @@ func TestAConfirmationWaitsInFullOnTheRealClock(t *testing.T) {
 
 func TestUnknownSaysWhy(t *testing.T) {
 	for name, want := range map[string]string{
-		"a lock of an hour": "takes 1h0m0s", "a lock in a long outage": "outage is too long", "a race on a shared setup": "may be a race",
+		"a lock of an hour": "takes 1h0m0s", "a lock in a long outage": "outage is too long", "a race in a standing system": "may be a race",
 		"a decline by chance": "by chance", "a consumer that may decline": "without a fault too",
 	} {
 		d, _ := play(rows[name].question, inOrder(rows[name].trials...))
@@ -196,7 +200,7 @@ func tookShortcut(t Trial, property string) bool {
 		hasLoop = hasLoop || e.Drain != nil && e.Drain.Looping != ""
 	}
 	switch o := t.Options; {
-	case t.NeedsRealClock, t.HasReusedSetup, o.IsRecheck && !t.IsWellKnown, o.MoveTimeEarly && hasProbe:
+	case t.NeedsRealClock, t.IsFromStandingSystem && (!t.IsWellKnown || t.Stray != trial.NotStrayed), o.IsRecheck && !t.IsWellKnown, o.MoveTimeEarly && hasProbe:
 		return true
 	case property != properties.NoLostEvent:
 		return false
@@ -208,11 +212,11 @@ func tookShortcut(t Trial, property string) bool {
 
 func drawRun(t *rapid.T) (Decision, []Trial) {
 	q := Question{
-		Purpose: Purpose(rapid.IntRange(0, int(ForIncident)).Draw(t, "purpose")), SharedSetup: rapid.SampledFrom([]*trial.SharedSetup{nil, {}}).Draw(t, "setup"),
+		Purpose: Purpose(rapid.IntRange(0, int(ForIncident)).Draw(t, "purpose")), System: rapid.SampledFrom([]trial.SystemUse{trial.BootAndEnd, trial.ReuseSystem}).Draw(t, "system"),
 		ExpectsViolation: rapid.Bool().Draw(t, "expects"), HasLease: rapid.Bool().Draw(t, "lease"),
 	}
 	return play(q, func(int) traits {
-		all := traits{loses, ghost, skips, locks, probed, loops, longOutage, open, spoiled, noOverlap, wellKnown, moved, redelivered, broken}
+		all := traits{loses, ghost, skips, locks, probed, loops, longOutage, open, spoiled, noOverlap, wellKnown, moved, redelivered, broken, strays}
 		return slices.DeleteFunc(all, func(trait) bool { return rapid.IntRange(0, 2).Draw(t, "trait") < 2 })
 	})
 }

@@ -28,6 +28,11 @@ func (p Purpose) testsOneCell() bool { return p == ForCell || p == ForNewBug }
 
 func (p Purpose) mayShortenWaits() bool { return p == ForCell || p == ForChain || p == ForExploring }
 
+// mayReuseSystem is false for a trial that repeats a violation or tells a story, which must go as its replay will.
+func (p Purpose) mayReuseSystem() bool {
+	return p != ForAnyVerdict && p != ForReplay && p != ForIncident
+}
+
 func (p Purpose) acceptsUnknown() bool {
 	return p == ForAnyVerdict || p == ForChain || p == ForExploring
 }
@@ -54,8 +59,9 @@ type Question struct {
 	IsDrainStated bool
 	// DeclinesByItself is true if a consumer has declined an order in a trial without faults.
 	DeclinesByItself bool
-	// SharedSetup is nil if each trial has to run the setup itself.
-	SharedSetup *trial.SharedSetup
+	// System and NewApp say how a trial of the scenario may use the standing system.
+	System trial.SystemUse
+	NewApp bool
 	// Confirmed lists the properties whose violation has outlasted a real timer in this run.
 	Confirmed []string
 }
@@ -68,7 +74,7 @@ type Trial struct {
 	Reason  Reason
 	// Err is an error of the target that has left the trial without a judgement.
 	Err error
-	// IsWellKnown is true if trials with full waits have shown each of its violations for similar faults.
+	// IsWellKnown is true if trials without shortcuts have shown each of its violations for similar faults.
 	IsWellKnown bool
 	// IsDiagnosed is true if the doctor is certain why a recording has no verdict.
 	IsDiagnosed bool
@@ -77,12 +83,15 @@ type Trial struct {
 // fastOptions returns the options of the first trial, with the shortcuts that the run has earned so far.
 func (q Question) fastOptions() trial.Options {
 	o, p := q.Given, q.Purpose
+	if p.mayReuseSystem() {
+		o.System, o.NewApp = q.System, q.NewApp
+	}
 	if o.IsRecheck = o.IsRecheck || q.ExpectsViolation && p.mayShortenWaits(); o.IsRecheck {
 		return o // it is expected to fail, and the other shortcuts can only show a pass
 	}
 	isPlanned := p.testsOneCell() || p == ForChain || p == ForIncident
 	if !awaitsRetries(q.Scenario) {
-		o.MoveTimeEarly, o.SharedSetup = q.HasLease && isPlanned, q.SharedSetup
+		o.MoveTimeEarly = q.HasLease && isPlanned
 	}
 	return o
 }
@@ -96,7 +105,7 @@ func awaitsRetries(s scenario.Scenario) bool {
 // proofOptions returns the options that repeat a trial without its shortcuts.
 func (q Question) proofOptions(t Trial) trial.Options {
 	o, hasFired := t.Options, t.AllFaultsFired()
-	o.IsRecheck, o.MoveTimeEarly, o.SharedSetup = q.Given.IsRecheck, false, nil
+	o.IsRecheck, o.MoveTimeEarly, o.System = q.Given.IsRecheck, false, o.System.OnBoot()
 	o.UseFullAckTimeout = !q.Purpose.isChain(t.Scenario) // a chain would wait for many timeouts
 	// A fault that has not fired needs the target to start as in the recording. Any other doubt may hide a violation, which the
 	// budget must not cut off.

@@ -18,7 +18,6 @@ type Reason string
 const (
 	ClockNotFollowed Reason = "clock-not-followed" // the clock has skipped, and a process or a side service has not followed
 	MissedOverlap    Reason = "missed-overlap"     // the job has only now learned which request commits an order
-	SharedSetup      Reason = "shared-setup"       // the trial began from another trial's setup, and was no clean pass
 	ServersFailed    Reason = "servers-failed"     // a server or the machine kept the trial from finishing
 	EndedLease       Reason = "ended-lease"        // a step of the clock or a moved timestamp may have ended a renewed lease, and so have caused the pass
 	RealTimer        Reason = "real-timer"         // a role may have waited for a timer that does not skip
@@ -26,12 +25,13 @@ const (
 	ShortWait        Reason = "short-wait"         // a shortened wait, an early probe or a forced redelivery may have decided
 	Declined         Reason = "declined"           // a consumer may have declined an order by chance, and not for the fault
 	Inconclusive     Reason = "inconclusive"       // the trial has not shown what it was executed for
-	SetupControl     Reason = "setup-control"      // only the shared setup has failed: does it fail without the faults too?
+	StandingSystem   Reason = "standing-system"    // what the processes remember of earlier trials may have decided
+	StandingControl  Reason = "standing-control"   // only the standing system has failed: does it fail without the faults too?
 )
 
 // VoidsTrial reports whether the repeat takes the place of the trial before it, which the run then does not count.
 func (r Reason) VoidsTrial() bool {
-	return r == ClockNotFollowed || r == MissedOverlap || r == SharedSetup
+	return r == ClockNotFollowed || r == MissedOverlap || r == StandingSystem
 }
 
 type rule struct {
@@ -44,7 +44,6 @@ func rules() []rule {
 	return []rule{
 		{ClockNotFollowed, state.repeatWithoutSkips},
 		{MissedOverlap, state.repeatOverlap},
-		{SharedSetup, state.repeatWithOwnSetup},
 		{ServersFailed, state.repeatOnWorkingServers},
 		{EndedLease, state.repeatKeepingLeases},
 		{RealTimer, state.repeatBeyondTimer},
@@ -52,7 +51,8 @@ func rules() []rule {
 		{ShortWait, state.repeatWithFullWaits},
 		{Declined, state.repeatDecline},
 		{Inconclusive, state.repeatForVerdict},
-		{SetupControl, state.repeatWithoutFaults},
+		{StandingSystem, state.repeatOnBoot},
+		{StandingControl, state.repeatWithoutFaults},
 	}
 }
 
@@ -66,11 +66,15 @@ func (s state) repeatOverlap() (trial.Options, bool) {
 	return s.last.Options, s.last.OrdersFailedToOverlap
 }
 
-func (s state) repeatWithOwnSetup() (trial.Options, bool) {
+func (s state) repeatOnBoot() (trial.Options, bool) {
 	t, o := s.last, s.last.Options
-	o.SharedSetup = nil
-	isCleanPass := t.hasPassed() && !t.hasViolation() && !t.TargetMisbehaved
-	return o, t.HasReusedSetup && !isCleanPass
+	o.System = o.System.OnBoot()
+	showsNothingNew := t.hasViolation() && t.IsWellKnown && t.Stray == trial.NotStrayed
+	return o, t.IsFromStandingSystem && !t.isCleanPass() && !showsNothingNew
+}
+
+func (t Trial) isCleanPass() bool {
+	return t.hasPassed() && !t.hasViolation() && !t.TargetMisbehaved && t.Stray == trial.NotStrayed
 }
 
 func (s state) repeatOnWorkingServers() (trial.Options, bool) {
@@ -189,18 +193,18 @@ func (t Trial) hasReachedLimit() bool {
 	return slices.ContainsFunc(t.History, func(e history.Event) bool { return e.Drain != nil && e.Drain.AtLimit })
 }
 
-// repeatWithoutFaults tells a race from a shared setup that lacks something, such as a queue.
+// repeatWithoutFaults tells a race from a process that remembers the request, which the boot has just sent it once.
 func (s state) repeatWithoutFaults() (trial.Options, bool) {
-	i := s.failureOnSharedSetup()
+	i := s.failureInStandingSystem()
 	if i < 0 || s.last.hasFailed() || !s.last.isJudged() {
 		return trial.Options{}, false
 	}
-	return trial.Options{SharedSetup: s.trials[i].Options.SharedSetup}, true
+	return trial.Options{System: trial.ReuseSystem, NewApp: s.trials[i].Options.NewApp}, true
 }
 
-// failureOnSharedSetup returns the index of a trial whose failure only its setup puts in doubt, or -1.
-func (s state) failureOnSharedSetup() int {
+// failureInStandingSystem returns the index of a trial whose failure only that system puts in doubt, or -1.
+func (s state) failureInStandingSystem() int {
 	return slices.IndexFunc(s.trials, func(t Trial) bool {
-		return slices.ContainsFunc(s.violationsOf(t), func(v violation) bool { return v.isClaimed && v.doubt == SharedSetup })
+		return t.Stray == trial.NotStrayed && slices.ContainsFunc(s.violationsOf(t), func(v violation) bool { return v.isClaimed && v.doubt == StandingSystem })
 	})
 }

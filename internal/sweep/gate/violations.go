@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -38,8 +39,8 @@ func (s state) violationsOf(t Trial) (list []violation) {
 				v.doubt, v.timer = RealTimer, &timers[timer]
 			case s.hasShortened(t) && !t.IsWellKnown, hasMovedEarly && (p.Claimed || p.Warning):
 				v.doubt = ShortWait
-			case t.HasReusedSetup:
-				v.doubt = SharedSetup
+			case t.IsFromStandingSystem && (!t.IsWellKnown || t.Stray != trial.NotStrayed):
+				v.doubt = StandingSystem
 			}
 			list = append(list, v)
 		}
@@ -75,7 +76,7 @@ func (v violation) mayComeFrom(t Timer) bool {
 
 // hasUnexplainedFailure reports whether the trial has a failure that is not proven, and that its shortcut does not account for.
 func (s state) hasUnexplainedFailure(t Trial) bool {
-	isSetupBroken := s.last.Reason == SetupControl && !s.last.hasPassed() && s.last.InfraErr == nil
+	isExplained := s.isRemembered() || t.Stray != trial.NotStrayed
 	return slices.ContainsFunc(s.violationsOf(t), func(v violation) bool {
 		switch {
 		case !v.isClaimed:
@@ -83,8 +84,14 @@ func (s state) hasUnexplainedFailure(t Trial) bool {
 		case v.doubt == ShortWait:
 			return !v.isDelay() && !t.hasMovedTime()
 		}
-		return v.doubt == Declined || v.doubt == SharedSetup && !isSetupBroken
+		return v.doubt == Declined || v.doubt == StandingSystem && !isExplained
 	})
+}
+
+func (s state) isRemembered() bool {
+	control := s.last
+	hasPassed := control.hasPassed() && control.Stray == trial.NotStrayed
+	return control.Reason == StandingControl && control.InfraErr == nil && !hasPassed
 }
 
 // provenJudgement returns the trial's judgement with only its proven violations. The others become reasons for unknown.
@@ -127,8 +134,8 @@ func (s state) describeDoubt(t Trial, v violation) string {
 		return v.timer.describe() + ", and " + cmp.Or(s.whyCannotOutlast(t, *v.timer), "the trial in real time has not outlasted it")
 	case Declined:
 		return s.describeChance()
-	case SharedSetup:
-		return "the trial began from the setup of an earlier one" + mayBeRace
+	case StandingSystem:
+		return "the processes had served earlier trials" + mayBeRace + ", or boot for each cell with --chain 1"
 	case ShortWait:
 		return "the trial had shortened waits" + mayBeRace
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -70,6 +71,12 @@ func spoiled(t *Trial)   { t.NeedsRealClock = !t.Options.RealClock }
 func noOverlap(t *Trial) { t.OrdersFailedToOverlap = true }
 func wellKnown(t *Trial) { t.IsWellKnown = true }
 
+func strays(t *Trial) {
+	if t.IsFromStandingSystem {
+		t.Stray = trial.DidLess
+	}
+}
+
 func stallsOnSilence(t *Trial) {
 	t.Judgement.Results = append(t.Judgement.Results, properties.Result{
 		Property: properties.SurvivesSilentConnections, Warning: true, Verdict: properties.Fail, Violations: []properties.Violation{{Outcome: history.Stalled}},
@@ -105,7 +112,7 @@ func play(q Question, traitsOf func(n int) traits) (d Decision, trials []Trial) 
 	}
 	for d = Decide(q, nil); d.Step == Execute && len(trials) <= MaxTries*len(rules()); d = Decide(q, trials) {
 		t := Trial{Options: d.Options, Reason: d.Reason}
-		t.Scenario, t.HasReusedSetup, t.Judgement.Verdict = d.Scenario, d.Options.SharedSetup != nil, properties.Pass
+		t.Scenario, t.IsFromStandingSystem, t.Judgement.Verdict = d.Scenario, d.Options.System == trial.ReuseSystem, properties.Pass
 		t.History = []history.Event{
 			{Kind: history.KindTrial, Trial: &history.Trial{Roles: []string{"app", "relay", "consumer"}}},
 			{Kind: history.KindFault, Fault: &history.Fault{Do: string(faults.Kill), What: history.FaultFired}},

@@ -3,6 +3,7 @@ package session
 import (
 	"cmp"
 	"context"
+	"errors"
 	"path/filepath"
 	"strings"
 	"time"
@@ -72,12 +73,26 @@ func (s *Session) NewJob(ctx context.Context, target targets.Target) (*trial.Job
 // newJob creates a job on the stack. The parameter shared holds what the jobs of a run learn together.
 func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.Stack, shared trial.Config) (*trial.Job, error) {
 	number := strings.TrimPrefix(filepath.Base(st.Dir()), "job-")
-	return trial.NewJob(ctx, trial.Config{
+	job, err := trial.NewJob(ctx, trial.Config{
 		Target: target, Stack: st, Guard: s.Guard, SelfCommand: s.RoleCommand, LogsDir: s.Dir + "/logs-" + number, ConfigFilesDir: s.Dir + "/files-" + number,
 		Ports: s.ports, UsualCommitStyle: shared.UsualCommitStyle, Login: shared.Login, StartMonitor: shared.StartMonitor, PoolerObstacles: shared.PoolerObstacles, ClockChoice: shared.ClockChoice,
 		SharedSchema: shared.SharedSchema, ClassArchives: s.classArchives, Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
 		CannotConnect: symptom.CannotConnect, Log: s.Options.Stack.Log, Warn: s.Warn,
 	})
+	if err == nil {
+		s.jobByStack.Store(st, job)
+	}
+	return job, err
+}
+
+// endSystems ends what a run has left standing because it never came to its end. No trial may be running.
+func (s *Session) endSystems() (err error) {
+	for _, st := range s.Stacks {
+		if job, exists := s.jobByStack.LoadAndDelete(st); exists {
+			err = errors.Join(err, job.(*trial.Job).EndSystem())
+		}
+	}
+	return err
 }
 
 // brokerKindFor returns the kind of broker that the target runs on. The session's option comes before the manifest.
@@ -136,6 +151,9 @@ func (s *Session) CheckRefusals(target targets.Target, list []faults.Fault) erro
 // EnsureServersFor gives each job the kinds of server and the settings that the target needs. A running
 // server that fits is reused.
 func (s *Session) EnsureServersFor(ctx context.Context, target targets.Target) error {
+	if err := s.endSystems(); err != nil {
+		return err
+	}
 	kind := s.brokerKindFor(target)
 	switch hasHandlers := target.Handlers != nil; {
 	case hasHandlers && (!brokers.Of(kind).IsAbsent || IsURL(s.Options.Broker)):

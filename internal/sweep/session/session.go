@@ -103,6 +103,7 @@ type Session struct {
 	serverImages        *serverImages
 	builds              *buildCache
 	pass                *sharedPass // nil unless the runs share one
+	jobByStack          *sync.Map   // the latest *trial.Job on each *stack.Stack
 	watchedRoutes       *sweep.Routes
 	secrets             *secret.Set // nil unless the runs share them
 	watchedSchema       watchedSchema
@@ -129,6 +130,7 @@ func Open(ctx context.Context, o Options) (s *Session, err error) {
 		}
 	}
 	s = &Session{Options: o, Engine: &LazyEngine{}, spares: &spareStacks{}, ports: trial.NewPortPool(), builds: &buildCache{succeededBuildKeys: map[string]bool{}}}
+	s.jobByStack = &sync.Map{}
 	s.Warn = func(text string) { cmp.Or(o.Stack.Log, slog.Default()).Warn(text) }
 	s.containers, s.serverImages = trial.NewContainers(s.Engine.Connect), &serverImages{resultByName: map[string]openedImage{}}
 	defer func() {
@@ -220,7 +222,7 @@ func (s *Session) Close() error {
 	}
 	s.classArchives.Close()
 	stacks := slices.Concat(s.Stacks, s.spares.stacks)
-	errs := []error{parallel.All(len(stacks), func(i int) error { return stacks[i].Close() }), s.serverImages.close(), s.containers.Close(), s.Engine.close()}
+	errs := []error{s.endSystems(), parallel.All(len(stacks), func(i int) error { return stacks[i].Close() }), s.serverImages.close(), s.containers.Close(), s.Engine.close()}
 	s.Stacks, s.spares.stacks = nil, nil
 	if s.Guard != nil {
 		errs = append(errs, s.Guard.Close())

@@ -38,10 +38,11 @@ type Monitor struct {
 }
 
 // AwaitNoOpenTransactions waits until no backend of the trial's database is in a transaction, and then adds a `quiesced` event to
-// the history. The wait is needed because a backend can commit seconds after its client has died.
+// the history. The wait is needed because a backend can commit seconds after its client has died. A client that still runs must be suspended.
 func (m *Monitor) AwaitNoOpenTransactions(ctx context.Context) error {
 	const timeout = 60 * time.Second
-	busy, err := m.AwaitNoMatchingBackend(ctx, timeout, func(b database.Backend) bool { return b.Transaction != "" })
+	suspended := m.Board.LiveBackendIDs()[faults.Postgres]
+	busy, err := m.AwaitNoMatchingBackend(ctx, timeout, func(b database.Backend) bool { return b.Transaction != "" && !slices.Contains(suspended, b.ID) })
 	if err != nil {
 		return fmt.Errorf("wait for the backends to finish: %w", err)
 	}

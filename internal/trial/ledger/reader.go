@@ -66,6 +66,8 @@ type Config struct {
 // [Reader.CommittedRows], [Reader.PendingCount] and [Reader.RecordControl] may be called concurrently with other methods.
 type Reader struct {
 	Config
+	// logStart is the position of the last message that belongs to an earlier trial on the same stream.
+	logStart uint64
 	// LastSnapshot is the content of the ledgers when they were last read.
 	LastSnapshot Snapshot
 
@@ -287,7 +289,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 		return err
 	}
 	l := &r.LastSnapshot
-	log, err := r.Stream.Log(ctx, l.lastBrokerLogPosition+1)
+	log, err := r.Stream.Log(ctx, max(l.lastBrokerLogPosition, r.logStart)+1)
 	if err != nil {
 		return fmt.Errorf("read the %s's log: %w", r.Noun, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
@@ -69,6 +70,14 @@ func (o *Operations) committedQueries() (queries []string) {
 	return queries
 }
 
+// BeginLogsAfter hides the messages up to these positions, which belong to earlier trials. Their duplicates stay visible, because
+// a request that is sent again may have the same message.
+func (r *Reader) BeginLogsAfter(positionByServer map[faults.Server]uint64) {
+	for _, d := range append([]*Reader{r}, r.further...) {
+		d.logStart = positionByServer[d.destination]
+	}
+}
+
 // IgnoreEarlierMessages makes all later readings, and the recorder, leave out the messages that exist now, and their later
 // duplicates. Call it after [Reader.IgnoreEarlierRows].
 func (r *Reader) IgnoreEarlierMessages(ctx context.Context) error {
@@ -97,7 +106,7 @@ func (r *Reader) ignoreEffectsOf(m manifest.Message) {
 func (r *Reader) readMessagesOfSetup(ctx context.Context) error {
 	s := &r.setup
 	s.messages, s.messageShapes = map[string]bool{}, map[string]bool{}
-	log, err := r.Stream.Log(ctx, 0)
+	log, err := r.Stream.Log(ctx, r.logStart+1)
 	if err != nil {
 		return fmt.Errorf("read the messages of the setup: %w", err)
 	}

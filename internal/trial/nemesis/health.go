@@ -154,3 +154,10 @@ func (h *Health) AwaitReady(ctx context.Context, roles ...faults.Role) error {
 		return !slices.ContainsFunc(h.instances.WithRole(roles...), awaited) || h.CrashLoop().GiveUpReason != "", h.Err()
 	})
 }
+
+// IsUndisturbed reports whether every fault has ended, and the harness has given up on no instance.
+func (h *Health) IsUndisturbed() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return len(h.activeFaultByIndex) == 0 && h.failure == nil && h.crashLoop.GiveUpReason == ""
+}

@@ -75,7 +75,10 @@ func runningRelay(t *testing.T) (n *Nemesis, relay *target.Instance, end func())
 }
 
 // withFault makes the trial one that has a fault.
-func withFault(n *Nemesis) { n.Limits.HasFaults, n.Instances.HasFaults = true, true }
+func withFault(n *Nemesis) {
+	n.Limits.HasFaults = true
+	n.Instances.HasFaults.Store(true)
+}
 
 // activate records that the fault has fired, and does not carry it out.
 func activate(n *Nemesis, f wire.FiredFault) {

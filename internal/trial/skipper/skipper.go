@@ -3,7 +3,6 @@
 package skipper
 
 import (
-	"cmp"
 	"context"
 	"regexp"
 	"sync"
@@ -32,6 +31,8 @@ type Config struct {
 	AreFaultsWaiting func() bool
 	// IsDelayingPublish reports whether the harness holds a publish for a real time. A step would turn that into a timeout.
 	IsDelayingPublish func() bool
+	// HasSkippedBefore means that earlier trials have moved the clock of the same processes. A boot then helps against an expired login.
+	HasSkippedBefore bool
 
 	Stack     *stack.Stack
 	Stream    broker.Stream
@@ -288,11 +289,15 @@ func (s *Skipper) Check() {
 	if a := s.Stack.Clock.Alarms(); !a.SetSince.IsZero() && !a.WasAnyCancelled {
 		s.Choice.UseRealClock(usesRealTimer + "alarm")
 	}
-	s.Choice.UseRealClock(cmp.Or(s.Board.SkipRoom(s.isOnClock).WhyNever, whyLoginHasExpired(s.Recorder.History())))
+	if s.Choice.UseRealClock(s.Board.SkipRoom(s.isOnClock).WhyNever); !s.HasSkippedBefore {
+		s.Choice.UseRealClock(whyLoginHasExpired(s.Recorder.History()))
+	}
 }
 
 // IsSpoiled reports whether the trial has skipped time although the run has since turned out to need the real clock.
-func (s *Skipper) IsSpoiled() bool { return s != nil && s.hasSkipped && s.Choice.WhyReal() != "" }
+func (s *Skipper) IsSpoiled() bool {
+	return s != nil && (s.hasSkipped || s.HasSkippedBefore) && s.Choice.WhyReal() != ""
+}
 
 // whyLoginHasExpired returns a reason if the app turned the harness away after a skip. After a 401 or a 403,
 // the harness has already tried to log in again.

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -59,7 +60,7 @@ type Group struct {
 	// Database describes the trial's database. [Launcher.AddInstancesToGroup] sets it.
 	Database databases.Descriptor
 	// HasFaults is true if the scenario has a fault.
-	HasFaults bool
+	HasFaults atomic.Bool
 	// IsFirstDeployment is true if the group only runs a Debezium connector until it has a slot and an offset.
 	IsFirstDeployment bool
 	Log               *slog.Logger
@@ -104,9 +105,9 @@ func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 	return n
 }
 
-// AddInstancesToGroup adds the scenario's instances to the group, each with its proxies. It starts the side
+// AddInstancesToGroup adds so many instances of each role to the group, each with its proxies. It starts the side
 // services, but no instance.
-func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, db database.Database, stream broker.Stream, logsDir string) (err error) {
+func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, countByRole map[string]int, db database.Database, stream broker.Stream, logsDir string) (err error) {
 	g.requests.manifestDir, g.requests.setupSteps, g.Database = l.Target.Dir, l.Target.Setup, l.Stack.Database.Descriptor()
 	g.filesDir = filepath.Join(l.ConfigFilesDir, filepath.Base(logsDir))
 	if err := l.StartServices(g, logsDir); err != nil {
@@ -116,7 +117,7 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, db databas
 		return err
 	}
 	for _, role := range slices.Concat([]faults.Role{faults.App}, manifest.Programs(l.Target.Manifest, faults.Consumer), []faults.Role{faults.Relay}) {
-		for i := range InstanceCountByRole(l.Target, s)[string(role)] {
+		for i := range countByRole[string(role)] {
 			in := &Instance{ID: role.Instance(i), IsPooled: slices.Contains(l.PooledRoles(s), role)}
 			in.hasGuest = manifest.ConsumerIn(l.Target.Manifest, string(role)).Key != ""
 			g.Add(in) // add it now, so that Release can free its container and its port after an error
@@ -158,12 +159,14 @@ func (g *Group) Add(in *Instance) {
 	g.instances = append(g.instances, in)
 }
 
-// All returns all instances, in the order in which they start.
-func (g *Group) All() []*Instance { return g.instances }
+// All returns the instances that the trial uses, in the order in which they start.
+func (g *Group) All() []*Instance {
+	return slices.DeleteFunc(slices.Clone(g.instances), func(in *Instance) bool { return in.isSpare.Load() })
+}
 
 // WithRole returns the instances that have one of the roles, in the order in which they start.
 func (g *Group) WithRole(roles ...faults.Role) []*Instance {
-	return slices.DeleteFunc(slices.Clone(g.instances), func(in *Instance) bool { return !slices.ContainsFunc(roles, in.ID.Is) })
+	return slices.DeleteFunc(g.All(), func(in *Instance) bool { return !slices.ContainsFunc(roles, in.ID.Is) })
 }
 
 // AnyInstanceMatches reports whether an instance of the role meets the condition.
@@ -173,7 +176,7 @@ func (g *Group) AnyInstanceMatches(role faults.Role, condition func(*Instance) b
 
 // Get returns the instance with the ID, or nil.
 func (g *Group) Get(id faults.Instance) *Instance {
-	if i := slices.IndexFunc(g.instances, func(in *Instance) bool { return in.ID == id }); i >= 0 {
+	if i := slices.IndexFunc(g.instances, func(in *Instance) bool { return in.ID == id && !in.isSpare.Load() }); i >= 0 {
 		return g.instances[i]
 	}
 	return nil
@@ -199,7 +202,7 @@ func (g *Group) Start(roles ...faults.Role) error {
 // DescribeProblems lists the instances that were not ready in time or that keep exiting. Each entry begins with a
 // semicolon, so that the text can be appended to a sentence.
 func (g *Group) DescribeProblems() (text string) {
-	for _, in := range g.instances {
+	for _, in := range g.All() {
 		s := in.Status()
 		if s.NotReadyReason != "" {
 			text += "; " + in.ID.String() + " " + s.NotReadyReason
@@ -247,10 +250,11 @@ func (g *Group) AwaitDisconnected(dead []*Instance) error {
 
 // Stop kills all instances, closes the proxies and the pooler, and waits for the goroutines that watch the instances.
 func (g *Group) Stop() (err error) {
+	g.Board.Resume()
 	for _, in := range g.instances {
 		err = errors.Join(err, in.Kill())
 	}
-	if err == nil && !g.HasFaults {
+	if err == nil && !g.HasFaults.Load() {
 		err = g.AwaitDisconnected(g.instances)
 	}
 	g.switchboard.Disconnect()

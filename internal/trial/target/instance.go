@@ -50,6 +50,8 @@ type Instance struct {
 	besideScript string
 	// hasFinishedFirstStart is true once a process has been ready, or has missed its readiness timeout.
 	hasFinishedFirstStart atomic.Bool
+	// isSpare hides an instance that only other trials of the group use.
+	isSpare atomic.Bool
 
 	mu             sync.Mutex
 	process        Process
@@ -357,7 +359,7 @@ func (in *Instance) reportMissedReadyTimeout(p Process, probe *readinessProbe) {
 	}
 	// Report to Health before setting the instance's notReadyReason. A goroutine that stops waiting because of
 	// that field must also see the failure in Health.
-	if g := in.group; g.HasFaults {
+	if g := in.group; g.HasFaults.Load() {
 		g.Log.Info("an instance is not ready in time", "instance", in.ID, "why", late.What)
 	} else {
 		g.Health.Fail(late)

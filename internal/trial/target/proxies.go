@@ -99,7 +99,7 @@ func (l *Launcher) sharedURL(g *Group, stream broker.Stream) (string, error) {
 func (g *Group) connectDestination(stream broker.Stream) {
 	g.Board.WatchBacklog(&g.switchboard.backlog)
 	g.switchboard.Connect(g.lines, func(why string, hasHungUp bool) {
-		if !hasHungUp || !g.HasFaults { // a fault may end a process at any moment
+		if !hasHungUp || !g.HasFaults.Load() { // a fault may end a process at any moment
 			g.RecordEvent(properties.Event{Kind: properties.KindProblem, Problem: why})
 		}
 	})

@@ -38,6 +38,7 @@ type requestDriver struct {
 
 	createdAt   time.Time
 	hasAnswered atomic.Bool
+	openCalls   atomic.Int32
 
 	mu           sync.Mutex
 	closed       bool
@@ -106,9 +107,12 @@ func (c *requestCall) Send(op string, o scenario.Order) <-chan Answer {
 		close(ch)
 		return ch
 	}
+	d.openCalls.Add(1)
 	d.runningCalls.Go(func() {
 		defer c.Discard()
-		ch <- c.sendRequests(op, o)
+		a := c.sendRequests(op, o)
+		d.openCalls.Add(-1)
+		ch <- a
 	})
 	return ch
 }

@@ -89,22 +89,51 @@ func (r redisServer) dumpKeys(ctx context.Context, last []savedKey) ([]savedKey,
 	return keys, err
 }
 
-// restoreKeysScript takes four arguments for each key. A destination's log takes no RESTORE for a message.
+// restoreKeysScript takes four arguments for each key, and removes one that has no dump. A stream is only emptied, because its
+// readers rely on their groups. A destination's log takes no RESTORE for a message.
 const restoreKeysScript = `for i = 1, #ARGV, 4 do
+  local key, dump = ARGV[i + 1], ARGV[i + 3]
   redis.call('SELECT', ARGV[i])
-  redis.call('RESTORE', ARGV[i + 1], ARGV[i + 2], ARGV[i + 3], 'REPLACE')
+  if dump ~= '' then
+    redis.call('RESTORE', key, ARGV[i + 2], dump, 'REPLACE')
+  elseif redis.call('TYPE', key).ok == 'stream' then
+    redis.call('XTRIM', key, 'MAXLEN', 0)
+  else
+    redis.call('DEL', key)
+  end
 end`
 
-// RestoreKeys writes the keys into the new servers of a trial. Each key lives as long as it had left when it was saved.
+// RestoreKeys gives the servers exactly the saved keys, also while they are in use. Each key lives as long as it had left when it
+// was saved.
 func (l *Launcher) RestoreKeys(ctx context.Context, g *Group, saved SavedKeys) error {
 	for _, server := range l.ownRedisServers(ctx, g) {
-		args := redis.Args{restoreKeysScript, 0}
-		for _, k := range saved.byServer[server.name] {
-			args = args.Add(k.database, k.name, k.millisecondsLeft, k.dump)
-		}
-		if _, err := callRedis(ctx, server.addr, "EVAL", args...); err != nil {
+		if err := server.restoreKeys(ctx, saved.byServer[server.name]); err != nil {
 			return fmt.Errorf("restore the keys of %s: %w", server.name, err)
 		}
 	}
 	return nil
+}
+
+func (r redisServer) restoreKeys(ctx context.Context, wanted []savedKey) error {
+	present, err := r.dumpKeys(ctx, nil)
+	if err != nil {
+		return err
+	}
+	presentByName := make(map[keyContent]savedKey, len(present))
+	for _, k := range present {
+		presentByName[keyContent{database: k.database, name: k.name}] = k
+	}
+	args := redis.Args{restoreKeysScript, 0}
+	for _, k := range wanted {
+		name := keyContent{database: k.database, name: k.name}
+		if old, exists := presentByName[name]; !exists || old.dump != k.dump || old.millisecondsLeft != k.millisecondsLeft {
+			args = args.Add(k.database, k.name, k.millisecondsLeft, k.dump)
+		}
+		delete(presentByName, name)
+	}
+	for name := range presentByName {
+		args = args.Add(name.database, name.name, 0, "")
+	}
+	_, err = callRedis(ctx, r.addr, "EVAL", args...)
+	return err
 }

@@ -75,7 +75,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 		l.useHarnessBinary(s, builtin)
 		s.Env = append(s.Env, roles.SettingsEnvVar+"="+string(text))
 	case in.ID.Is(faults.Relay) && l.connectWorker != nil:
-		settings, err := l.connectWorker.EnvFor(l.Target, a, filesDir, !in.group.HasFaults, in.group.IsFirstDeployment)
+		settings, err := l.connectWorker.EnvFor(l.Target, a, filesDir, !in.group.HasFaults.Load(), in.group.IsFirstDeployment)
 		if err != nil {
 			return err
 		}

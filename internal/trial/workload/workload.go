@@ -159,6 +159,18 @@ func (w *Workload) PlaceExtraOrder(ctx context.Context, o scenario.Order) {
 // Wait waits for the workload's goroutines. These goroutines end after all instances have exited.
 func (w *Workload) Wait() { w.backgroundTasks.Wait() }
 
+// HasEnded reports whether the workload's goroutines have ended, or do so in a moment.
+func (w *Workload) HasEnded(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		w.Wait()
+	}()
+	return awaitAllClosed(ctx, ended) == nil
+}
+
 // request asks the app to place or to abort an order, or to do something else to it.
 type request struct {
 	op    string

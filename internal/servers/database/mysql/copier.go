@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -100,6 +101,17 @@ func (c *copier) readNextValues(ctx context.Context) (nextValues, error) {
 }
 
 func (c *copier) Write(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters) error {
+	return c.write(ctx, deleted, inserted, saved, func(present, wanted int64) bool { return present != wanted })
+}
+
+func (c *copier) Rewrite(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters) error {
+	const timeout = 10 * time.Second // a statement waits for the lock of a table for a day or longer
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return c.write(ctx, deleted, inserted, saved, func(present, wanted int64) bool { return present < wanted })
+}
+
+func (c *copier) write(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters, shouldSet func(present, wanted int64) bool) error {
 	wanted, ok := saved.(nextValues)
 	if !ok {
 		return errors.New("the content comes from another engine")
@@ -117,7 +129,7 @@ func (c *copier) Write(ctx context.Context, deleted, inserted []*database.TableR
 		}
 		present, err := c.readNextValues(ctx)
 		for n, next := range wanted {
-			if err == nil && present[n] != next {
+			if err == nil && shouldSet(present[n], next) {
 				err = c.run(ctx, n.continueAtSQL(c.db.name, next))
 			}
 		}

@@ -86,7 +86,22 @@ func (c *copier) Counters(ctx context.Context) (database.Counters, error) {
 	return n, err
 }
 
+const (
+	setSequencesSQL = "SELECT setval(name::regclass, last, called) FROM unnest($1::text[], $2::bigint[], $3::bool[]) AS s (name, last, called)"
+	// advanceSequencesSQL changes only the sequences that have yet to hand out the saved value.
+	advanceSequencesSQL = setSequencesSQL + ` JOIN pg_sequence ON seqrelid = name::regclass
+		WHERE coalesce(sign(last::numeric - pg_sequence_last_value(seqrelid)) = sign(seqincrement), true)`
+)
+
 func (c *copier) Write(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters) error {
+	return c.write(ctx, deleted, inserted, saved, setSequencesSQL)
+}
+
+func (c *copier) Rewrite(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters) error {
+	return c.write(ctx, deleted, inserted, saved, advanceSequencesSQL)
+}
+
+func (c *copier) write(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters, sequencesSQL string) error {
 	n, ok := saved.(counters)
 	if !ok {
 		return errors.New("the content comes from another engine")
@@ -99,7 +114,7 @@ func (c *copier) Write(ctx context.Context, deleted, inserted []*database.TableR
 		return err
 	}
 	defer closeConn(conn)
-	statements := []string{"BEGIN READ WRITE", copySettingsSQL, "SET LOCAL session_replication_role = replica"}
+	statements := []string{"BEGIN READ WRITE", copySettingsSQL, "SET LOCAL session_replication_role = replica", "SET LOCAL lock_timeout = '2s'"}
 	for _, rows := range deleted {
 		statements = append(statements, fmt.Sprintf("DELETE FROM ONLY %s WHERE %s", rows.Table.SQLName, rows.Condition))
 	}
@@ -112,8 +127,7 @@ func (c *copier) Write(ctx context.Context, deleted, inserted []*database.TableR
 			return fmt.Errorf("fill %s: %w", rows.Table.SQLName, err)
 		}
 	}
-	const setSequences = "SELECT setval(name::regclass, last, called) FROM unnest($1::text[], $2::bigint[], $3::bool[]) AS s (name, last, called)"
-	if _, err := conn.Exec(ctx, setSequences, n.sequences, n.lastValues, n.areCalled); err != nil {
+	if _, err := conn.Exec(ctx, sequencesSQL, n.sequences, n.lastValues, n.areCalled); err != nil {
 		return err
 	}
 	_, err = conn.Exec(ctx, "COMMIT")

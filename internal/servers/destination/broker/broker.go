@@ -134,6 +134,12 @@ type Deduplicator interface {
 	ForgetIDsAfter(ctx context.Context, sinceLastMessage time.Duration) (bool, error)
 }
 
+// Forgetter is a [Stream] that would take a message for one of an earlier trial, if the two were alike.
+type Forgetter interface {
+	// ForgetMessages gets those of the log since its last call. They stay in the log.
+	ForgetMessages(ctx context.Context, stored []Message) error
+}
+
 // NackObserver is a [Stream] that has to know when a client requeues a message without counting it as failed.
 type NackObserver interface {
 	// ObserveNack is called for each basic.nack with requeue. The client must get no further delivery before the

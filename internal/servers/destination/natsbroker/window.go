@@ -4,12 +4,23 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/outboxtest/outboxtest/internal/host/wait"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 )
+
+// ForgetMessages implements [broker.Forgetter].
+func (s *Stream) ForgetMessages(ctx context.Context, stored []broker.Message) (err error) {
+	if slices.ContainsFunc(stored, func(m broker.Message) bool { return len(m.Header[jetstream.MsgIDHeader]) > 0 }) {
+		_, err = s.ForgetIDsAfter(ctx, math.MaxInt64)
+	}
+	return err
+}
 
 // ForgetIDsAfter implements [broker.Deduplicator]. JetStream forgets the old ids whenever its window changes.
 func (s *Stream) ForgetIDsAfter(ctx context.Context, sinceLastMessage time.Duration) (bool, error) {

@@ -90,3 +90,13 @@ func (s *Stream) RemoveMembers(context.Context, []broker.Member) error { return 
 
 // Drop does nothing, because the next trial empties the server.
 func (s *Stream) Drop(context.Context) error { return nil }
+
+// ForgetMessages implements [broker.Forgetter]. What the keys are used for stays known.
+func (s *Stream) ForgetMessages(context.Context, []broker.Message) error {
+	return s.whenCurrent(func() error {
+		clear(s.queues.sequenceByHandle)
+		clear(s.queues.keepers)
+		s.queues.deadLetters = nil
+		return nil
+	})
+}

@@ -1,0 +1,102 @@
+package route
+
+import (
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+)
+
+// A process remembers what a state that is put back under it does not have. This file finds the signs of that.
+
+// ChangesOf returns what the app has committed for a call before its answer. Of the outbox it has only the added rows.
+func (b Background) ChangesOf(call Call, a Activity) (changes []Change) {
+	for _, row := range a.rowsOf(call) {
+		if isMark := !row.Adds() && mayHoldOutputs(row); !isMark && !b.Changes[changeOf(row)] {
+			changes = lists.AppendNew(changes, changeOf(row))
+		}
+	}
+	return changes
+}
+
+// HasAll reports whether each of the changes was committed while the call was open.
+func (a Activity) HasAll(changes []Change, call Call) bool {
+	rows := a.rowsOf(call)
+	return !slices.ContainsFunc(changes, func(c Change) bool {
+		return !slices.ContainsFunc(rows, func(row outboxrow.Change) bool { return changeOf(row) == c })
+	})
+}
+
+// IsRepeatedBy reports whether a call has committed all that the request did when it was learned.
+func (r *Route) IsRepeatedBy(call Call, commits []Commit) bool {
+	return Activity{Commits: commits}.HasAll(r.footprint, call)
+}
+
+// TablesOfWork returns the SQL names of the tables in which the service has changed more than it does while it is idle.
+func (b Background) TablesOfWork(a Activity) (names []string) {
+	for _, c := range a.Commits {
+		for _, row := range c.Changes {
+			if !b.Changes[changeOf(row)] {
+				names = lists.AppendNew(names, row.SQLName)
+			}
+		}
+	}
+	return names
+}
+
+// Backlog is what the earlier requests of a pass had left in the outbox at one moment. New processes find it when they start. A
+// running one may not, because it has a cursor in its memory, or waits for a notification.
+type Backlog struct {
+	// waiting has the identities of the rows that the pass has gone on to change.
+	waiting map[string]bool
+	// hasUnsentRow means that a relay which changes no row had sent fewer messages than there were rows.
+	hasUnsentRow bool
+}
+
+// BacklogAt needs the activity of the pass. The outbox tables add to those whose names say what they are.
+func (b Background) BacklogAt(at time.Duration, pass Activity, outbox []string) Backlog {
+	backlog, untouched := Backlog{waiting: map[string]bool{}}, map[string]bool{}
+	for _, c := range pass.Commits {
+		for _, row := range c.Changes {
+			switch id := row.Identity(); {
+			case !mayHoldOutputs(row) && !slices.Contains(outbox, row.Table) || b.Changes[changeOf(row)] && row.Adds():
+			case row.Adds() && c.At < at:
+				untouched[id] = true
+			case untouched[id]:
+				if delete(untouched, id); c.At >= at && c.At < at+b.RestTime {
+					backlog.waiting[id] = true
+				}
+			}
+		}
+	}
+	sentBefore := lists.Keep(pass.Sent, func(m Message) bool { return m.At < at })
+	backlog.hasUnsentRow = len(eventsIn(sentBefore...)) < len(untouched)
+	return backlog
+}
+
+// IsClearedBy reports whether the rest before a request has worked off the backlog, so that none of it is mixed into what follows.
+func (b Backlog) IsClearedBy(rest, request Activity) bool {
+	touched := rest.changedRows()
+	for id := range b.waiting {
+		if !touched[id] {
+			return false
+		}
+	}
+	for id := range request.changedRows() {
+		if b.waiting[id] {
+			return false
+		}
+	}
+	return !b.hasUnsentRow || len(rest.Sent) > 0
+}
+
+func (a Activity) changedRows() map[string]bool {
+	identities := map[string]bool{}
+	for _, c := range a.Commits {
+		for _, row := range c.Changes {
+			identities[row.Identity()] = true
+		}
+	}
+	return identities
+}
