@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"reflect"
 	"slices"
 	"sync"
 
@@ -75,20 +74,6 @@ func (b *Baselines) DeriveForChain(chain plan.CellChain, cell plan.Cell) *proper
 	baseline := chain.Baseline(b.baselineByWorkload[b.workloadKey(cell.Scenario)])
 	b.baselineByWorkload[b.workloadKey(chain.Scenario)] = baseline
 	return baseline
-}
-
-// areAlike reports whether the baselines of two workloads expect the same of the orders.
-func (b *Baselines) areAlike(one, other scenario.Scenario) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	first, second := b.baselineByWorkload[b.workloadKey(one)], b.baselineByWorkload[b.workloadKey(other)]
-	if first == nil || second == nil || (first.Later == 0) != (second.Later == 0) {
-		return false
-	}
-	withSameTime := *second
-	withSameTime.Later, withSameTime.Delivery = first.Later, first.Delivery // no two trials measure the same
-	withSameTime.Hops = first.Hops                                          // they decide nothing about what is due
-	return reflect.DeepEqual(*first, withSameTime)
 }
 
 // tryBorrow gives a scenario the baseline of a recorded one, with the same number of events for each order. That saves a

@@ -31,11 +31,7 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 		}
 		return fmt.Errorf("%s: %w", chainName(item.cells[0]), err)
 	}
-	if s.pauseIfRunWillEnd(item, chain.Trial); chain.hasOnlyLeaderFailed() { // another trial would show no more
-		s.queue.countChainFailure(item.cells[0])
-		s.queue.insert(0, unvisited...)
-		return s.finishCell(ctx, w, item.cells[0], chain.Trial)
-	}
+	s.pauseIfRunWillEnd(item, chain.Trial)
 	if chain.HasUnprovenFailure { // cells that pass alone would not refute it
 		s.run.Findings.AddUnknownReason(chainName(item.cells[0]) + ": " + chain.WhyUnknown())
 	}
@@ -70,8 +66,8 @@ func (s *scheduler) countInterruptedCells(chain chainResult, cells []plan.Cell) 
 // settleIfProven gives a cell its status without another trial, if its violations in the chain have a cause that is proven already.
 func (s *scheduler) settleIfProven(ctx context.Context, w Worker, chain chainResult, index int, c plan.Cell) bool {
 	own := chain.withViolationsOf(index)
-	// Only a trial of the cell's own can lead to second faults.
-	needsOwnTrial := c.GetsSecondFaults || triage.Violates(own.Judgement, properties.PositionNeverPassesDelivery)
+	// Only a trial of the cell's own can lead to the kills after a hazard.
+	needsOwnTrial := triage.Violates(own.Judgement, properties.PositionNeverPassesDelivery)
 	if needsOwnTrial || !slices.Contains(chain.cellsWithAllFaults, index) || !w.newTriager().AddIfProven(ctx, own, c.Scenario) {
 		return false
 	}
@@ -155,9 +151,6 @@ func (s *scheduler) creditCells(chain chainResult, cells []plan.Cell, passed, bl
 		case slices.Contains(passed, i):
 			exercised++
 			s.setCellStatus(c, report.Exercised, "")
-			if i == 0 && chain.hasLeader {
-				s.queueSecondFaultsAfter(c, chain.firstSegments(1, s.run.judgeHistory))
-			}
 		default:
 			requeue = append(requeue, c)
 		}
@@ -187,9 +180,6 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 	chain, included := plan.NewChain(item.cells), map[int]bool{}
 	baseline := s.run.Baselines.DeriveForChain(chain, item.cells[0])
 	var begun []int // the cell of each segment that has begun, or noCell
-	if chain.HasLeader {
-		included[0], begun = true, []int{0}
-	}
 	t, err := w.executeFor(ctx, chain.Scenario, gate.ForChain, trial.Options{ShouldRunSegment: func(segment int) bool {
 		// A fault-free segment is skipped if the cell before it is skipped. The chain's last segment is always
 		// executed. A retry of the trial calls this function again, and must get the same answers.
@@ -206,14 +196,11 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 		}
 		return included[i] || segment == len(chain.CellIndexBySegment)-1
 	}})
-	if len(t.Scenario.Segments) > 0 { // a leader's workload keeps the baseline of its recording
+	if len(t.Scenario.Segments) > 0 {
 		s.run.Baselines.setBaseline(t.Scenario, baseline)
 	}
-	if chain.HasLeader {
-		s.queue.advanceToCell(item, 0)
-	}
 	cellIndexBySegment, complete := chain.CellsOfSegments(t.Scenario)
-	result := chainResult{Trial: t, cellIndexBySegment: cellIndexBySegment, cellsWithAllFaults: complete, wasCellExecuted: included, hasLeader: chain.HasLeader}
+	result := chainResult{Trial: t, cellIndexBySegment: cellIndexBySegment, cellsWithAllFaults: complete, wasCellExecuted: included}
 	result.dropCellsWithAnotherFault(item.cells)
 	return result, err
 }

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -133,4 +134,16 @@ func TestAnInterruptedChainCountsWhatItHasTried(t *testing.T) {
 	if tried := r.Result().Points.Exercised; err == nil || tried != 2 || shown != 2 {
 		t.Errorf("the report counts %d cells, and the progress %d (%v)", tried, shown, err)
 	}
+}
+
+func TestTheViolationOfAChainIsPrintedBeforeItsCellRunsAlone(t *testing.T) {
+	r, job := newFakeRun(t, losesAt("b", false))
+	var lines []string
+	r.Options.Progress = func(p Progress) {
+		if p.Found != "" {
+			lines = append(lines, fmt.Sprintf("%s, after %d", p.Found, len(job.calls)))
+		}
+	}
+	visit(t, r, killCells(t, "a", "b"))
+	wantEqual(t, "lines", lines, "violation of no-lost-event: lost, after 1")
 }

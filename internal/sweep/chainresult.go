@@ -21,24 +21,18 @@ type chainResult struct {
 	cellsWithAllFaults []int
 	// wasCellExecuted is true for the index of each cell that the chain executed.
 	wasCellExecuted map[int]bool
-	// hasLeader is true if the chain began with the first cell's own scenario.
-	hasLeader bool
-	hasPassed bool
+	hasPassed       bool
 }
 
 // noCell stands in place of a cell's index.
 const noCell = -1
 
-// blamedCell is [BlamedCell] for a chain that may have a leader. The result may be [noCell].
+// blamedCell is [BlamedCell], also for a violation that is in doubt. The result may be [noCell].
 func (c chainResult) blamedCell(judge judge) int {
-	whole, cells := c, c.cellIndexBySegment
-	if c.hasLeader {
-		c.Scenario.Segments, c.DrainedSegmentCount, cells = c.Scenario.All(), c.DrainedSegmentCount+1, c.cellOfEachSegment()
-	}
-	if cell, found := BlamedCell(c.Trial, cells); found {
+	if cell, found := BlamedCell(c.Trial, c.cellIndexBySegment); found {
 		return cell
 	}
-	return whole.firstCellThatFails(judge)
+	return c.firstCellThatFails(judge)
 }
 
 // firstCellThatFails is for a chain whose violations a shortcut has put in doubt, so that its judgement names no order. The result may
@@ -55,19 +49,10 @@ func (c chainResult) firstCellThatFails(judge judge) int {
 	return noCell
 }
 
-// hasOnlyLeaderFailed reports whether the chain has failed before anything but its leader's own scenario had run.
-func (c chainResult) hasOnlyLeaderFailed() bool {
-	isOnlyLeader := c.hasLeader && len(c.Scenario.Segments) == 0
-	return isOnlyLeader && c.Judgement.Verdict == properties.Fail && slices.Contains(c.cellsWithAllFaults, 0)
-}
-
 type judge func([]properties.Event) properties.Judgement
 
 // cellOfEachSegment is cellIndexBySegment for [scenario.Scenario.All].
 func (c chainResult) cellOfEachSegment() []int {
-	if c.hasLeader {
-		return append([]int{0}, c.cellIndexBySegment...)
-	}
 	return append([]int{noCell}, c.cellIndexBySegment...)
 }
 
@@ -173,7 +158,7 @@ func (c chainResult) firstSegments(count int, judge judge) triage.Trial {
 // dropCellsWithAnotherFault treats such cells as if their fault had not fired, so that each gets a trial of its own.
 func (c *chainResult) dropCellsWithAnotherFault(cells []plan.Cell) {
 	lastFault := len(c.Scenario.Faults) - 1
-	lastFaultByCell, view := map[int]int{0: lastFault}, history.NewView(c.History)
+	lastFaultByCell, view := map[int]int{}, history.NewView(c.History)
 	hasHitEarlierOrder := map[int]bool{}
 	for i, segment := range c.Scenario.Segments {
 		for range segment.Faults {

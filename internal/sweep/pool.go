@@ -27,6 +27,8 @@ const (
 	// slowStartTime is the processor time from which a role's start counts as slow. Cheaper starts are over before
 	// the load that they cause can be measured.
 	slowStartTime = time.Second
+	// costlyStartTime is the one from which a further job must have a processor to itself.
+	costlyStartTime = 2 * time.Second
 )
 
 // JobLimit returns the most jobs that a pool grows to on a machine with so many CPUs.

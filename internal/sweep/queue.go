@@ -127,13 +127,6 @@ func (q *queue) countChainFailure(c plan.Cell) {
 	q.packer.chainFailuresByKind[kindOfCell(c)]++
 }
 
-// joinBatchToStepwise lets the cells of these two runs share chains from now on.
-func (q *queue) joinBatchToStepwise() {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.packer.isBatchLikeStepwise = true
-}
-
 // awaitWork waits until a work item is available. It returns false when all work is done.
 func (q *queue) awaitWork() bool {
 	const splitInterval = 100 * time.Millisecond // time alone makes a running chain slow enough to be split
@@ -174,9 +167,6 @@ func (q *queue) nextItem() *workItem {
 		q.holdBackFor(item)
 	case len(q.waitingRuns) > 0 && (q.itemsBeforeRun <= 0 || len(q.waitingCells) == 0):
 		item.faultFreeRun, q.waitingRuns, q.itemsBeforeRun = &q.waitingRuns[0], q.waitingRuns[1:], 1
-		if q.packer.sharesStarts { // the cells of a late recording would need a chain of their own
-			q.itemsBeforeRun = 0
-		}
 	case len(q.waitingCells) > 0:
 		item.cells, q.waitingCells = q.packer.takeNextTrial(q.waitingCells)
 		q.itemsBeforeRun--
@@ -208,11 +198,9 @@ func (q *queue) holdBackFor(item *workItem) {
 }
 
 // slowestChain returns the running chain that would gain the most time if a second worker took half of its cells.
-// Another trial starts every role again, so the result is nil unless that trial shortens the sweep noticeably.
+// Another trial may have to boot, so the result is nil unless that trial shortens the sweep noticeably.
 func (q *queue) slowestChain() (slowest *workItem) {
 	const noticeablePartOfSweep = 10
-	// A costly start also slows the other trials, and the timed cells at a chain's beginning make the rest look slow.
-	const startsToSave = 3
 	maxSaved := max(time.Second, time.Since(q.createdAt)/noticeablePartOfSweep)
 	for _, item := range q.runningItems {
 		if item.nextIndex == 0 {
@@ -220,7 +208,7 @@ func (q *queue) slowestChain() (slowest *workItem) {
 		}
 		start := item.readyAt.Sub(item.startedAt)
 		saved := time.Since(item.readyAt)*time.Duration((item.endIndex-item.nextIndex+1)/2)/time.Duration(item.nextIndex) - start
-		if saved > maxSaved && (!q.packer.sharesStarts || saved > startsToSave*start) {
+		if saved > maxSaved {
 			slowest, maxSaved = item, saved
 		}
 	}

@@ -33,7 +33,7 @@ type scheduler struct {
 }
 
 func newScheduler(r *Run, phase string, cells []plan.Cell, seconds *SecondFaults) *scheduler {
-	s := &scheduler{run: r, queue: newQueue(cells, r.newPacker()), secondFaults: seconds, unknownReasonByCell: map[string]string{}}
+	s := &scheduler{run: r, queue: newQueue(cells, packer{maxChainLength: r.Options.MaxChainLength}), secondFaults: seconds, unknownReasonByCell: map[string]string{}}
 	s.progress = newCellProgress(phase, r.progress, s.queue)
 	s.progress.add(cells)
 	return s

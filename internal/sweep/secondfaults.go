@@ -132,7 +132,7 @@ func (s *SecondFaults) CellsAfter(c plan.Cell, t triage.Trial) (cells []plan.Cel
 func (s *SecondFaults) runFirstFaultsSeparately(cells []plan.Cell) []plan.Cell {
 	for i, c := range cells {
 		if s.GetsSecondFaults(c) {
-			cells[i].Segment, cells[i].GetsSecondFaults = nil, true
+			cells[i].Segment = nil
 		}
 	}
 	return cells

@@ -99,9 +99,6 @@ func (s *scheduler) queueCellsOf(ctx context.Context, rec plan.Recording) error 
 		races := s.secondFaults.addRun(rec, all)
 		own := s.secondFaults.runFirstFaultsSeparately(r.selectShardCells(slices.Clone(run.Cells)))
 		s.progress.add(own)
-		if r.isBatchLikeStepwise() {
-			s.queue.joinBatchToStepwise()
-		}
 		s.queue.mergeCells(own, all)
 		s.queueSecondFaults(plan.LikeliestCells, races)
 	})
@@ -175,7 +172,7 @@ func (r *Run) planOptions() plan.Options {
 	return plan.Options{
 		Faults: r.Options.Faults, PointFilter: r.Options.PointFilter, HasSingleOrder: r.Options.Orders == 1, UsesChains: r.Options.MaxChainLength > 1,
 		AutoCommitInterval: r.Servers.AutoCommitInterval, LeaseByRole: leases, HarnessWritesOrders: len(r.Target.App.SQL) > 0,
-		Broker: r.Servers.Broker, CannotSilence: r.Servers.CannotSilence, Quick: r.Options.Quick, SharesStarts: r.sharesStarts(),
+		Broker: r.Servers.Broker, CannotSilence: r.Servers.CannotSilence, Quick: r.Options.Quick,
 		HasOwnConsumer: !r.Target.HasBuiltinConsumer(), FailedBefore: r.failedBefore, RoutesForRelays: r.routesForRelays(), RouteByName: r.routeShapes(),
 	}
 }
@@ -184,7 +181,7 @@ func (r *Run) planOptions() plan.Options {
 // fails or is split. Second faults are not included.
 func (r *Run) PlannedTrials() (trials [][]plan.Cell) {
 	cells := slices.DeleteFunc(r.planCells().Cells, r.cannotAfford)
-	q := newQueue(r.NewSecondFaults(cells).runFirstFaultsSeparately(cells), r.newPacker())
+	q := newQueue(r.NewSecondFaults(cells).runFirstFaultsSeparately(cells), packer{maxChainLength: r.Options.MaxChainLength})
 	for item := q.nextItem(); item != nil; item = q.nextItem() {
 		trials = append(trials, item.cells)
 	}
@@ -227,3 +224,5 @@ func planDigest(t targets.Target, o Options) (string, error) {
 	}
 	return fmt.Sprintf("%x", sha256.Sum256(text)), nil
 }
+
+func (r *Run) skipsTime() bool { return r.Servers.Clock != nil && r.Servers.Clock.WhyReal() == "" }

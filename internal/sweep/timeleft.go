@@ -36,7 +36,7 @@ func (q *queue) timeLeft(now time.Time) time.Duration {
 	defer q.mu.Unlock()
 	trials, chained := len(q.waitingRuns), 0
 	for _, c := range q.waitingCells {
-		if q.packer.maxChainLength > 1 && q.packer.canFollow(c) {
+		if q.packer.maxChainLength > 1 && q.packer.canChain(c) {
 			chained++
 		} else {
 			trials++

@@ -39,10 +39,6 @@ type Cell struct {
 	// Segment holds the orders and the faults that test this cell inside a chain. It is nil if the cell needs a
 	// trial of its own.
 	Segment *scenario.Segment
-	// MayLeadChain is true if other cells may follow in the cell's own trial.
-	MayLeadChain bool
-	// GetsSecondFaults is true if second faults are planned from the cell's trial. The sweep sets it.
-	GetsSecondFaults bool
 }
 
 func (c Cell) String() string { return c.RunName + ": " + c.Fault.String() }
@@ -63,7 +59,7 @@ func (c Cell) WithFault(f faults.Fault) (_ Cell, ok bool) {
 	if count == 0 || c.Operation != "" {
 		return Cell{}, false
 	}
-	c.Fault, c.Segment, c.MayLeadChain = f, nil, false
+	c.Fault, c.Segment = f, nil
 	c.Scenario.Faults = append(slices.Clone(c.Scenario.Faults[:count-1]), f)
 	return c, true
 }
@@ -72,7 +68,7 @@ func (c Cell) WithFault(f faults.Fault) (_ Cell, ok bool) {
 func WithoutChains(cells ...Cell) []Cell {
 	cells = slices.Clone(cells)
 	for i := range cells {
-		cells[i].Segment, cells[i].MayLeadChain = nil, false
+		cells[i].Segment = nil
 	}
 	return cells
 }

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -17,31 +16,24 @@ type CellChain struct {
 	// CellIndexBySegment holds, for each segment of the scenario, the index of the cell that the segment tests. The index is -1
 	// for a fault-free segment.
 	CellIndexBySegment []int
-	// HasLeader is true if the scenario begins with that of the first cell, which then has no entry in CellIndexBySegment.
-	HasLeader bool
 	// OriginalByOrder is a map from the name of an order in the chain to the name of the original order in the
 	// recorded run.
 	OriginalByOrder map[string]string
 }
 
-// NewChain joins cells into one scenario. Every cell but the first must have a segment. The chain begins with a fault-free
-// order, or with the scenario of a first cell that has no segment. It ends with a fault-free order. Such an order also follows each fault that leaves the processes alone, because
-// the damage may show only at the next order. Without that order, the next fault could restart a stuck role and hide the
-// bug.
+// NewChain joins cells into one scenario. Every cell must have a segment. The chain begins and ends with a fault-free order. Such
+// an order also follows each fault that leaves the processes alone, because the damage may show only at the next order. Without
+// that order, the next fault could restart a stuck role and hide the bug.
 func NewChain(cells []Cell) CellChain {
 	if cells[0].Operation != "" {
 		return newOperationChain(cells)
 	}
 	run := cells[0].Scenario
-	chain := CellChain{OriginalByOrder: map[string]string{}, HasLeader: cells[0].Segment == nil}
-	separator := "-"
-	if chain.HasLeader { // its orders keep their names, and a text with o1-2 also has the word o1
-		separator = "s"
-	}
+	chain := CellChain{OriginalByOrder: map[string]string{}}
 	number := 0 // the segment's number; 0 is the workload before the first segment
 	rename := func(o scenario.Order) scenario.Order {
 		original := o.Order
-		o.Order = fmt.Sprintf("%s%s%d", original, separator, number)
+		o.Order = fmt.Sprintf("%s-%d", original, number)
 		chain.OriginalByOrder[o.Order] = original
 		return o
 	}
@@ -51,20 +43,10 @@ func NewChain(cells []Cell) CellChain {
 		chain.Scenario.Segments, chain.CellIndexBySegment = append(chain.Scenario.Segments, s), append(chain.CellIndexBySegment, cell)
 	}
 	faultFree := []scenario.Step{stepPlacingFirstOrder(run)}
-	if chain.HasLeader {
-		chain.Scenario = run
-		placed, _ := run.Orders()
-		for _, order := range placed {
-			chain.OriginalByOrder[order] = order
-		}
-	} else {
-		chain.Scenario = run.Made([]scenario.Segment{{Workload: renameOrders(faultFree, rename)}})
-	}
+	chain.Scenario = run.Made([]scenario.Segment{{Workload: renameOrders(faultFree, rename)}})
 	for i, c := range cells {
-		if c.Segment != nil {
-			add(*c.Segment, i)
-		}
-		if i == len(cells)-1 || slices.ContainsFunc(cmp.Or(c.Segment, &run.All()[0]).Faults, leavesProcessAlone) {
+		add(*c.Segment, i)
+		if i == len(cells)-1 || slices.ContainsFunc(c.Segment.Faults, leavesProcessAlone) {
 			add(scenario.Segment{Workload: faultFree}, -1)
 		}
 	}
@@ -76,9 +58,6 @@ func leavesProcessAlone(f faults.Fault) bool { return !f.Do.OnProcess() }
 // CellsOfSegments returns the cell index for each segment of a chain that was actually executed. The index is -1
 // for a segment without a fault. The result complete lists the cells whose segments have kept all their faults.
 func (l CellChain) CellsOfSegments(executed scenario.Scenario) (cells, complete []int) {
-	if l.HasLeader && len(executed.Faults) == len(l.Scenario.Faults) {
-		complete = append(complete, 0)
-	}
 	for _, segment := range executed.Segments {
 		cell := -1
 		if len(segment.Faults) > 0 {

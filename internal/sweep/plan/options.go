@@ -37,8 +37,6 @@ type Options struct {
 	LeaseByRole map[string]time.Duration
 	// UsesChains is true if the sweep may combine several cells into one chain.
 	UsesChains bool
-	// SharesStarts is true if starts cost so much that the quick plan should need as few as possible. The cells are the same.
-	SharesStarts bool
 	// HarnessWritesOrders is true if the harness itself writes the orders, using SQL from the manifest.
 	HarnessWritesOrders bool
 	// HasOwnConsumer is false if the harness's own consumer stands in.

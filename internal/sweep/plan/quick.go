@@ -50,9 +50,6 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 	placeOneOrderForSecondFaults(d.cells)
 	SortByRank(d.cells)
 	cells := withSuspectsFirst(append(quickCatalogueCells(whole.Cells), d.cells...), run, o)
-	if o.SharesStarts {
-		run.shareStarts(cells)
-	}
 	isQuick := map[string]bool{}
 	for _, c := range cells {
 		isQuick[c.String()] = true

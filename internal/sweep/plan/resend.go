@@ -91,7 +91,7 @@ func resendPlan(rec Recording, o Options) RunPlan {
 	if isRaceOfRoute(rec.Run.Name) {
 		return RunPlan{Recording: rec}
 	}
-	o.HasSingleOrder, o.UsesChains, o.SharesStarts = true, false, false
+	o.HasSingleOrder, o.UsesChains = true, false
 	run, shape := parseForOptions(rec, o), o.RouteByName[rec.Run.Scenario.Route]
 	d, exchanges := newCellBuilder(run, o), run.exchangesOfFirstCopy(shape)
 	if !shape.Key.IsSent() { // until its first call, the request has done nothing that a second order would not do too

@@ -55,7 +55,7 @@ func routePlan(rec Recording, o Options) RunPlan {
 		return resendPlan(rec, o)
 	}
 	stepwise := rec
-	stepwise.Run.Name, o.HasSingleOrder, o.UsesChains, o.SharesStarts = RunStepwise, true, false, false
+	stepwise.Run.Name, o.HasSingleOrder, o.UsesChains = RunStepwise, true, false
 	run, p := parseForOptions(stepwise, o), RunPlan{Recording: rec}
 	cells := withSuspectsFirst(ownCellsOfRoute(run, o), run, o)
 	if slices.Contains(o.RoutesForRelays, rec.Run.Scenario.Route) {

@@ -113,10 +113,8 @@ func takeFirstCells(cells []Cell, o Options) (first, rest []Cell) {
 	}
 	for takeOne(func(c Cell) bool { return c.Rank == rankLikely }) {
 	}
-	if o.Quick && !o.SharesStarts { // otherwise it leads a long chain
-		takeOne(isFailedFirstPublish)
-	}
 	if o.Quick {
+		takeOne(isFailedFirstPublish)
 		takeOne(Cell.IsLongBrokerOutage)
 	}
 	return first, rest
