@@ -121,7 +121,7 @@ func TestSimulatedFailuresComeFirstAfterTheFix(t *testing.T) {
 
 func TestSimulatedOutagesGiveWayToAPlainFault(t *testing.T) {
 	r := planQuickRun(t, MarksBeforePublish, t.TempDir())
-	outage := r.cells[slices.IndexFunc(r.cells, func(c plan.Cell) bool { return c.OutageTime() > 0 })]
+	outage := r.cells[slices.IndexFunc(r.cells, func(c plan.Cell) bool { return c.Fault.Do == faults.Cut && c.Fault.DurationText() != "" })]
 	for _, c := range []plan.Cell{outage, r.cells[0]} {
 		if bugs := report.Bugs(r.test(t, c)); len(bugs) != 1 || !strings.HasPrefix(bugs[0].Fault, string(c.Fault.Do)) {
 			t.Errorf("after %s the bugs are %+v", c, bugs)

@@ -96,8 +96,32 @@ func ownCellsOfRoute(run *parsedRun, o Options) []Cell {
 	} else {
 		d.addAppCells(slices.Concat(ofRequest, publishes, ofHandlers))
 	}
+	d.replaceNeedlessKills()
 	d.markCellsThatMayNotRecur()
 	return d.cells
+}
+
+// replaceNeedlessKills gives a cut to each point at which a kill of the app would leave the same state: before its first lasting change
+// for the request, and after its last. A kill costs a start, and the app gets one from the route that tests its relay.
+func (d *cellBuilder) replaceNeedlessKills() {
+	if !d.options.wantsFaultKind(faults.Cut) {
+		return
+	}
+	var lasting []int
+	for i, e := range d.run.exchanges {
+		if e.IsOf(faults.App) && d.run.stepOf(e) >= 0 && makesLastingChange(e) {
+			lasting = append(lasting, i)
+		}
+	}
+	isNeedless := func(c Cell) bool {
+		at := d.run.exchangeIndexOf(*c.Fault.At)
+		isBetween := len(lasting) > 0 && lasting[0] <= at && at < lasting[len(lasting)-1]
+		return c.Fault.Do == faults.Kill && c.Fault.Target().Is(faults.App) && !isBetween
+	}
+	for _, c := range lists.Keep(d.cells, isNeedless) {
+		d.addQuickCut(d.run.exchanges[d.run.exchangeIndexOf(*c.Fault.At)], c.Fault.At.Moment)
+	}
+	d.cells = slices.DeleteFunc(d.cells, isNeedless)
 }
 
 func (d *cellBuilder) markCellsThatMayNotRecur() {
@@ -108,7 +132,6 @@ func (d *cellBuilder) markCellsThatMayNotRecur() {
 }
 
 // addQuickCellsOfRoute adds a kill after each lasting change of the route's own code, and makes each of its outputs fail once.
-// Each cell costs a start of all processes.
 func (d *cellBuilder) addQuickCellsOfRoute(ofRequest, later history.Exchanges) {
 	for _, e := range slices.Concat(ofRequest, later) {
 		isOfRequest := slices.Contains(ofRequest, e)
