@@ -309,7 +309,7 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session, path
 		return nil, err
 	}
 	c.printNotReproduced(s)
-	if refused := isolate.DescribeRefused("the service", found.Attempts, c.service.Database().Dialect, brokers.Of(c.service.Draft.Manifest.Broker.Kind).Kind); refused != "" {
+	if refused := isolate.DescribeRefused("the service", found.Attempts, brokers.Of(c.service.Draft.Manifest.Broker.Kind).Kind); refused != "" {
 		c.linePrinter.printLabeledLine("refused", "%s", refused)
 	}
 	for _, merged := range found.MergedDatabases {

@@ -22,18 +22,28 @@ type Tracker struct {
 }
 
 // Task is a goroutine that takes new connections. It counts as at work, except while it waits for a socket that has nothing to read.
-type Task struct{ tracker *Tracker }
+type Task struct {
+	tracker *Tracker
+	// isWork is nil, or the argument of [Task.AwaitWhile]. The tracker's mutex guards it.
+	isWork func() bool
+}
 
 // Begin adds a task, which the caller must end.
 func (t *Tracker) Begin() *Task {
+	task := &Task{tracker: t}
+	task.Resume()
+	return task
+}
+
+// Resume adds a task again that has ended.
+func (task *Task) Resume() {
+	t := task.tracker
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.socketByTask == nil {
 		t.socketByTask = map[*Task]int32{}
 	}
-	task := &Task{t}
 	t.socketByTask[task] = atWork
-	return task
 }
 
 // HasWork reports whether a client waits for one of the tasks.
@@ -41,8 +51,8 @@ func (t *Tracker) HasWork() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	sockets := make([]unix.PollFd, 0, len(t.socketByTask))
-	for _, fd := range t.socketByTask {
-		if fd == atWork {
+	for task, fd := range t.socketByTask {
+		if fd == atWork || task.isWork != nil && task.isWork() {
 			return true
 		}
 		sockets = append(sockets, unix.PollFd{Fd: fd, Events: unix.POLLIN})
@@ -76,6 +86,19 @@ func (task *Task) Await(socket syscall.Conn) {
 		task.setSocket(int32(fd))
 		return isAnyReady(unix.PollFd{Fd: int32(fd), Events: unix.POLLIN})
 	})
+}
+
+// AwaitWhile is like [Task.Await], for a client that may itself wait for the task. That counts as work whenever isWork says so.
+func (task *Task) AwaitWhile(socket syscall.Conn, isWork func() bool) {
+	task.setIsWork(isWork)
+	defer task.setIsWork(nil)
+	task.Await(socket)
+}
+
+func (task *Task) setIsWork(isWork func() bool) {
+	task.tracker.mu.Lock()
+	defer task.tracker.mu.Unlock()
+	task.isWork = isWork
 }
 
 func (task *Task) setSocket(fd int32) {

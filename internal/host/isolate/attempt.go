@@ -26,6 +26,14 @@ const (
 	ProtocolTLS      Protocol = "tls"
 )
 
+// DisplayName returns the name of a database's or a broker's protocol, as a sentence has it.
+func (p Protocol) DisplayName() string {
+	if (Attempt{Protocol: p}).IsToDatabase() {
+		return databases.Of(p).DisplayName
+	}
+	return brokers.Of(p).DisplayName
+}
+
 // These are the values of [Attempt.LedTo] for the instance's two proxies, and for a consumer's call of the app.
 const (
 	LedToDatabase = "database"
@@ -44,6 +52,9 @@ type Attempt struct {
 	LedTo string
 	// TLSFailure says why a client that was offered TLS has sent nothing through it, or is "".
 	TLSFailure string
+	// Offered is the protocol whose greeting a client has got on a guess, and has not answered. HasDeclined means that it has left.
+	Offered     Protocol
+	HasDeclined bool
 	// Role says who has dialed, in a list with the attempts of several namespaces.
 	Role string
 }
@@ -105,8 +116,8 @@ const maxListedAttempts = 5
 
 // DescribeRefused says which attempts of the named program led nowhere, and what to do if it needs them. It names no
 // cause, because many programs work without their telemetry or their cache. The text is empty if every attempt led
-// somewhere. The last two parameters describe the trial's servers.
-func DescribeRefused(program string, attempts []Attempt, database databases.Dialect, broker brokers.Kind) string {
+// somewhere. The broker is the trial's.
+func DescribeRefused(program string, attempts []Attempt, broker brokers.Kind) string {
 	var addrs, fixes []string
 	for _, a := range attempts {
 		if a.LedTo != "" {
@@ -115,7 +126,7 @@ func DescribeRefused(program string, attempts []Attempt, database databases.Dial
 		if !slices.Contains(addrs, a.Addr()) {
 			addrs = append(addrs, a.Addr())
 		}
-		if fix := a.fix(database, broker); len(addrs) <= maxListedAttempts && !slices.Contains(fixes, fix) {
+		if fix := a.fix(broker); len(addrs) <= maxListedAttempts && !slices.Contains(fixes, fix) {
 			fixes = append(fixes, fix)
 		}
 	}
@@ -131,7 +142,7 @@ func DescribeRefused(program string, attempts []Attempt, database databases.Dial
 // fixOtherCall is the fix for a call that goes to neither the database nor the broker.
 const fixOtherCall = "turn the call off with env, or give it a stub under services"
 
-func (a Attempt) fix(database databases.Dialect, broker brokers.Kind) string {
+func (a Attempt) fix(broker brokers.Kind) string {
 	spoken, isBroker := brokers.Find(func(d brokers.Descriptor) bool { return Protocol(d.Kind) == a.Protocol })
 	switch {
 	case a.TLSFailure != "":
@@ -149,10 +160,8 @@ func (a Attempt) fix(database databases.Dialect, broker brokers.Kind) string {
 		return fmt.Sprintf("it uses TLS at %s, so %s if its events go there, or else turn the call off with env", a.Addr(), manifest.OfferTLSAdvice)
 	case a.Protocol == ProtocolTLS && (a.Port != 443 || strings.HasPrefix(a.Host, "sqs.")):
 		return fmt.Sprintf("it uses TLS at %s, so %s if that is its database or its broker", a.Addr(), manifest.OfferTLSAdvice)
-	case a.Protocol == ProtocolUnknown && database == databases.MySQLDialect && !isPortOfOtherGreetingServer(a.Port):
-		return fmt.Sprintf("if %s is its database or its broker, hand it {{.Database.Port}} or {{.Broker.URL}} with env, or else %s", a.Addr(), fixOtherCall)
-	case a.Protocol == ProtocolUnknown && brokers.Of(broker).Opening.GreetsAtHost != "" && !isPortOfOtherGreetingServer(a.Port):
-		return fmt.Sprintf("if %s is its %s server, hand it {{.Broker.URL}} with env, or else %s", a.Addr(), brokers.Of(broker).DisplayName, fixOtherCall)
+	case a.Offered != ProtocolUnknown:
+		return fmt.Sprintf("at %s it did not answer the greeting of %s, so name its server under protocols, or else %s", a.Addr(), a.Offered.DisplayName(), fixOtherCall)
 	}
 	return fixOtherCall
 }

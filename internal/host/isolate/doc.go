@@ -15,8 +15,8 @@
 //     tproxy, NAT does the same, and the harness asks the kernel for the address that was dialed.
 //   - The harness reads the client's first bytes, and passes the socket on according to their protocol.
 //
-// No time limit takes part in that decision. A client that waits for its server to speak first is known by its port
-// or its host's name.
+// No time limit takes part in that decision. If a client sends nothing, the harness looks at its threads. One that is seen to
+// wait for the socket gets the likeliest greeting, and its answer shows whether that was right.
 //
 // With an [Image], the keeper also mounts an overlay of an unpacked image, and forks the programs into it. They stay processes
 // of this machine, with their real ids.

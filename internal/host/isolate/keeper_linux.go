@@ -277,6 +277,10 @@ func (k *keeper) listeningPorts() (ports []int) {
 	return ports
 }
 
+func (k *keeper) findClient(clientPort, dialedPort int) *proc.Client {
+	return proc.FindClient(k.process.Pid(), clientPort, dialedPort)
+}
+
 func (k *keeper) close() error {
 	_ = k.channel.Close() // it may be closed already
 	return k.process.Kill()

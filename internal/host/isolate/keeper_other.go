@@ -9,6 +9,8 @@ import (
 	"net/netip"
 	"os/exec"
 	"syscall"
+
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
 // keeper exists only on Linux.
@@ -31,8 +33,9 @@ func (*keeper) undoNAT(socket *net.TCPConn) netip.AddrPort { return localAddrOf(
 func (*keeper) dialOwnListener(context.Context, netip.AddrPort) (net.Conn, error) {
 	return nil, noNamespacesError()
 }
-func (*keeper) listeningPorts() []int { return nil }
-func (*keeper) close() error          { return nil }
+func (*keeper) listeningPorts() []int            { return nil }
+func (*keeper) findClient(_, _ int) *proc.Client { return &proc.Client{} }
+func (*keeper) close() error                     { return nil }
 
 func startVolumeKeeper(context.Context, Options) (*keeper, error) { return nil, noNamespacesError() }
 func startChrootKeeper(context.Context, Options) (*keeper, error) { return nil, noNamespacesError() }

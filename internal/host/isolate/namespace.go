@@ -53,7 +53,7 @@ func Open(ctx context.Context, o Options) (*Namespace, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Namespace{keeper: k, port: o.Port, image: o.Image, router: router{routes: o.Routes}}
+	n := &Namespace{keeper: k, port: o.Port, image: o.Image, router: router{routes: o.Routes, findClient: k.findClient}}
 	n.router.ctx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
 	if err := n.listen(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("listen in a namespace: %w", err), n.Close())
@@ -163,6 +163,18 @@ func (n *Namespace) DialPort(ctx context.Context, port int) (net.Conn, error) {
 		failures = append(failures, err)
 	}
 	return nil, failures[0]
+}
+
+// DialLike connects to the server that a program of the namespace would reach with such an attempt.
+func (n *Namespace) DialLike(ctx context.Context, a Attempt) (net.Conn, error) {
+	routes, local := n.router.routes, Attempt{Host: "localhost", Port: a.Port}
+	isTaken := routes.greeterAt(local) != ProtocolUnknown || routes.isAtService(local)
+	if a.IsToDatabase() {
+		a.Port = portOf(DatabaseAddr)
+	} else if a.Protocol == routes.Broker && a.Protocol.greets() && !isTaken { // the router cannot see that the harness waits
+		a.Port = portOf(BrokerAddr)
+	}
+	return n.DialPort(ctx, a.Port)
 }
 
 // ListeningPorts returns the TCP ports on which the programs in the namespace listen, in ascending order.

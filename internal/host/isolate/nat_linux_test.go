@@ -30,7 +30,7 @@ func TestConnectionsLeadToTheSamePlacesWithoutTproxy(t *testing.T) {
 	}
 	for _, switchedOff := range []string{"", "1"} {
 		t.Setenv(inside.NoTproxyEnvVar, switchedOff)
-		n, err := Open(t.Context(), Options{SelfCommand: self, Routes: Routes{Database: ProtocolPostgres, HandOver: func(_ Attempt, client net.Conn, _ []byte) {
+		n, err := Open(t.Context(), Options{SelfCommand: self, Routes: Routes{Database: ProtocolPostgres, HandOver: func(_ Attempt, client net.Conn, _ []byte, _ *Answers) {
 			_, _ = client.Write([]byte("database"))
 			_ = client.Close()
 		}}})

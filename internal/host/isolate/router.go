@@ -11,7 +11,9 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/host/backlog"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
 
 // These are the addresses at which an instance's proxies are always found in its namespace. They are not the servers'
@@ -35,13 +37,14 @@ type Routes struct {
 	Broker       Protocol
 	Services     []Service
 	Destinations []Destination
+	Greetings    Greetings
 	// AppPorts is empty unless the program may call the app. Connections to these ports on any host lead there, unless they
 	// speak the protocol of one of the proxies. They need DialApp or DialAll.
 	AppPorts []int
 	DialApp  func(context.Context) (net.Conn, error)
 	// HandOver takes a connection that leads to [LedToDatabase] or [LedToBroker], with the bytes that have been read from
-	// it already. It must close the connection in the end.
-	HandOver func(a Attempt, client net.Conn, firstBytes []byte)
+	// it already. It must close the connection in the end, and let the answers follow the server.
+	HandOver func(a Attempt, client net.Conn, firstBytes []byte, answers *Answers)
 	// DialAll takes the place of HandOver for a program that is not under test. It gets each connection, and none is refused.
 	DialAll func(context.Context, Attempt) (net.Conn, error)
 	// OfferTLS is nil unless TLS ends here. What is inside then decides where a connection leads.
@@ -57,6 +60,10 @@ type router struct {
 	routes  Routes
 	names   nameServer
 	backlog backlog.Tracker
+	// findClient takes the two ports of a connection in the namespace.
+	findClient func(clientPort, dialedPort int) *proc.Client
+	// kindByAddr has an addrKind for each address at which a client has spoken.
+	kindByAddr sync.Map
 	// ctx ends when the namespace closes, and with it every connection that has not been handed over.
 	ctx        context.Context
 	goroutines sync.WaitGroup
@@ -84,49 +91,72 @@ func (r *router) serve(listener net.Listener, handle func(net.Conn, *backlog.Tas
 func (r *router) route(socket *net.TCPConn, dialed netip.AddrPort, task *backlog.Task) {
 	keepOpen := context.AfterFunc(r.ctx, func() { _ = socket.Close() })
 	defer keepOpen()
-	a := Attempt{Host: r.names.hostOf(dialed.Addr()), Port: int(dialed.Port())}
-	client, isOpen := r.plainTextOf(socket, a, task)
-	if !isOpen || r.tryDestination(a, client) || r.tryService(a, client, task) {
+	c := &arrival{Attempt: Attempt{Host: r.names.hostOf(dialed.Addr()), Port: int(dialed.Port())}, socket: socket, client: socket, task: task}
+	if r.routes.OfferTLS != nil {
+		c.client = r.routes.OfferTLS(socket, c.Host)
+	}
+	if !r.shakeHandsBeforeGreeting(c) || r.tryDestination(c.Attempt, c.client) || r.tryService(c.Attempt, c.client, task) {
 		return
 	}
-	isAtApp := r.routes.isAtApp(a)
 	var firstBytes []byte
-	var isKnown bool
-	if a.Protocol, isKnown = r.protocolByAddress(a); !isKnown {
-		// A client that never speaks is listed too, unless it only checks that one of the trial's servers is up.
-		if port := strconv.Itoa(a.Port); !isAtApp && port != "5432" && (r.routes.Broker == ProtocolUnknown || port != brokers.Of(string(r.routes.Broker)).DefaultPort) {
-			r.record(a)
+	if protocol, isKnown := r.protocolByAddress(c.Attempt); isKnown {
+		c.Protocol = protocol
+	} else {
+		if !r.routes.mayOnlyCheckPort(c.Attempt) { // a client that never speaks is listed too
+			r.record(c.Attempt)
 		}
-		if a.Protocol, firstBytes = readProtocol(awaitingReader{client, task}); len(firstBytes) == 0 {
-			r.closeUnused(client, a)
+		if r.tryGreeting(c) {
 			return
 		}
+		if c.Protocol, firstBytes = readProtocol(awaitingReader{c.client, task}); len(firstBytes) == 0 {
+			r.closeUnused(c.client, c.Attempt)
+			return
+		}
+		r.kindByAddr.Store(c.Addr(), addrKind{})
 	}
-	switch a.Protocol {
-	case ProtocolUnknown:
-	case r.routes.Database:
-		a.LedTo = LedToDatabase
-	case r.routes.Broker:
-		a.LedTo = LedToBroker
-	}
-	if a.LedTo == "" && isAtApp {
-		a.LedTo = LedToApp
-	}
-	r.record(a) // first, because the program may exit as soon as it is refused
-	r.connect(a, client, firstBytes, task)
+	c.LedTo = r.routes.placeOf(c.Attempt)
+	r.record(c.Attempt) // first, because the program may exit as soon as it is refused
+	r.connect(c, firstBytes, nil)
 }
 
-func (r *router) connect(a Attempt, client stream, firstBytes []byte, task *backlog.Task) {
+// mayOnlyCheckPort reports whether a client that sends nothing has found out that the app or one of the trial's servers is up.
+func (r Routes) mayOnlyCheckPort(a Attempt) bool {
+	port := strconv.Itoa(a.Port)
+	if r.isAtApp(a) || port == databases.Of(databases.Postgres).DefaultPort {
+		return true
+	}
+	if g, how := r.Greetings.choose(a, false); how != guessed {
+		return g.protocol == r.Database || g.protocol == r.Broker
+	}
+	return r.Broker != ProtocolUnknown && port == brokers.Of(string(r.Broker)).DefaultPort
+}
+
+// placeOf returns the value of [Attempt.LedTo].
+func (r Routes) placeOf(a Attempt) string {
+	switch a.Protocol {
+	case ProtocolUnknown:
+	case r.Database:
+		return LedToDatabase
+	case r.Broker:
+		return LedToBroker
+	}
+	if r.isAtApp(a) {
+		return LedToApp
+	}
+	return ""
+}
+
+func (r *router) connect(c *arrival, firstBytes []byte, answers *Answers) {
 	switch {
 	case r.routes.DialAll != nil:
-		r.forward(client, firstBytes, func(ctx context.Context) (net.Conn, error) { return r.routes.DialAll(ctx, a) })
-	case a.LedTo == "":
-		reset(client)
-	case a.LedTo == LedToApp:
-		task.End()
-		r.forward(client, firstBytes, r.routes.DialApp)
+		r.forward(c.client, firstBytes, func(ctx context.Context) (net.Conn, error) { return r.routes.DialAll(ctx, c.Attempt) })
+	case c.LedTo == "":
+		reset(c.client)
+	case c.LedTo == LedToApp:
+		c.task.End()
+		r.forward(c.client, firstBytes, r.routes.DialApp)
 	default:
-		r.routes.HandOver(a, client, firstBytes)
+		r.routes.HandOver(c.Attempt, c.client, firstBytes, answers)
 	}
 }
 
@@ -145,16 +175,23 @@ func (r *router) protocolByAddress(a Attempt) (Protocol, bool) {
 	case portOf(BrokerAddr):
 		return r.routes.Broker, true
 	}
-	if r.routes.OfferTLS != nil && r.hasLedToBroker(a) { // the proxy gets it before the handshake, which an outage must break
+	if kind, _ := r.kindAt(a); kind.greeting != ProtocolUnknown {
+		return kind.greeting, true
+	}
+	// The proxy gets it before the handshake, which an outage must break.
+	if r.routes.OfferTLS != nil && !r.routes.Broker.greets() && r.hasLedToBroker(a) {
 		return r.routes.Broker, true
 	}
-	if protocol, isSilent := r.protocolOfSilentTLSClient(a.Port); isSilent {
-		return protocol, true
-	}
-	if r.routes.isAtApp(a) { // the app's clients speak first, also at an address that is usual for MySQL, NATS or mail
+	return r.routes.protocolAtDefaultPort(a)
+}
+
+// protocolAtDefaultPort knows the ports that belong to MySQL, NATS and mail alone. Their clients need not be watched.
+func (r Routes) protocolAtDefaultPort(a Attempt) (Protocol, bool) {
+	g, how := r.Greetings.choose(a, false)
+	if r.isAtApp(a) || r.Greetings.namedAt(a) != ProtocolUnknown {
 		return ProtocolUnknown, false
 	}
-	return protocolOfSilentClient(a.Host, a.Port)
+	return g.protocol, how == evident && g.defaultPort == strconv.Itoa(a.Port)
 }
 
 // awaitingReader keeps the wait for a silent client from counting as work.
@@ -230,7 +267,10 @@ func (r *router) record(a Attempt) {
 	alike := 0
 	for i, earlier := range r.attempts {
 		isSameAddr := earlier.Host == a.Host && earlier.Port == a.Port
-		switch {
+		switch hasNewsOfOffer := a.Offered != ProtocolUnknown && earlier.Protocol == ProtocolUnknown && !earlier.HasDeclined; {
+		case isSameAddr && hasNewsOfOffer:
+			r.attempts[i] = a
+			return
 		case isSameAddr && (earlier == a || a.Protocol == ProtocolUnknown):
 			return
 		case isSameAddr && earlier.Protocol == ProtocolUnknown:

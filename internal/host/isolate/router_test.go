@@ -6,7 +6,12 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
+
+// findNoClient acts as a kernel that does not show what a client does.
+func findNoClient(_, _ int) *proc.Client { return &proc.Client{} }
 
 // attemptsAfter returns what the router has made of a client that has dialed this port of localhost, and has sent these bytes.
 func attemptsAfter(t *testing.T, routes Routes, port int, sent string) []Attempt {
@@ -30,8 +35,8 @@ func attemptsAfter(t *testing.T, routes Routes, port int, sent string) []Attempt
 	}
 	defer socket.Close()
 	routes.DialApp = func(context.Context) (net.Conn, error) { return nil, net.ErrClosed }
-	routes.HandOver = func(Attempt, net.Conn, []byte) {}
-	r := &router{ctx: t.Context(), routes: routes}
+	routes.HandOver = func(Attempt, net.Conn, []byte, *Answers) {}
+	r := &router{ctx: t.Context(), routes: routes, findClient: findNoClient}
 	r.route(socket.(*net.TCPConn), netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(port)), r.backlog.Begin())
 	return r.attemptsSoFar()
 }
@@ -39,7 +44,7 @@ func attemptsAfter(t *testing.T, routes Routes, port int, sent string) []Attempt
 func TestTheAppsPortCountsForMoreThanTheUsualPortsOfServers(t *testing.T) {
 	const request, appPort = "POST /orders HTTP/1.1\r\n\r\n", 8080
 	for _, server := range []Attempt{
-		{Host: "localhost", Port: 3310, Protocol: ProtocolMySQL, LedTo: LedToDatabase},
+		{Host: "localhost", Port: 3306, Protocol: ProtocolMySQL, LedTo: LedToDatabase},
 		{Host: "localhost", Port: 14222, Protocol: "nats", LedTo: LedToBroker},
 		{Host: "localhost", Port: 2525, Protocol: "smtp"},
 	} {

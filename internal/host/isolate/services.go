@@ -25,7 +25,7 @@ func (r *router) tryService(a Attempt, client stream, task *backlog.Task) bool {
 	case service.ProxyAddr == BrokerAddr:
 		a.Protocol, a.LedTo = r.routes.Broker, LedToBroker
 		r.record(a)
-		r.routes.HandOver(a, client, nil)
+		r.routes.HandOver(a, client, nil, nil)
 	default:
 		r.handOver(a, client, r.routes.Destinations[portOf(service.ProxyAddr)-portOf(DestinationAddr(0))])
 	}

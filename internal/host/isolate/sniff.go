@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
-	"strings"
-	"unicode"
 
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
@@ -71,38 +69,3 @@ func isPostgresStartup(p []byte) (matches, isDecided bool) {
 	// Kafka's Metadata request begins in the same way, but there these letters would be a correlation id above a billion.
 	return p[8] >= 'A' && p[9] >= 'A', true
 }
-
-// protocolOfSilentClient knows the addresses at which a client waits for the server to speak first. Waiting for such a
-// client's silence instead would let the machine's speed decide.
-func protocolOfSilentClient(host string, port int) (protocol Protocol, isSilent bool) {
-	words := strings.FieldsFunc(host, func(r rune) bool { return !unicode.IsLetter(r) })
-	byPort, isKnownPort := brokers.Find(func(d brokers.Descriptor) bool { return d.Opening.GreetsAtPort != nil && d.Opening.GreetsAtPort(port) })
-	byHost, isKnownHost := brokers.Find(func(d brokers.Descriptor) bool { return slices.Contains(words, d.Opening.GreetsAtHost) })
-	switch {
-	case isKnownPort:
-		return Protocol(byPort.Kind), true
-	case IsMySQLPort(port):
-		return ProtocolMySQL, true
-	case isPortOfOtherGreetingServer(port):
-		return ProtocolUnknown, true
-	case slices.Contains([]int{80, 443, 5432, 6379, 8080, 8222}, port): // a host of NATS or MySQL may serve these too
-		return ProtocolUnknown, false
-	case isKnownHost:
-		return Protocol(byHost.Kind), true
-	case strings.Contains(host, "mysql"), strings.Contains(host, "mariadb"):
-		return ProtocolMySQL, true
-	}
-	return ProtocolUnknown, false
-}
-
-// mysqlPort is the usual port of MySQL and MariaDB.
-const mysqlPort = 3306
-
-// IsMySQLPort knows MySQL's port, and those to which a compose file usually maps it, such as 3307, 13306 and 33061.
-func IsMySQLPort(port int) bool {
-	const neighbours = 10
-	return port%10000 >= mysqlPort && port%10000 < mysqlPort+neighbours || port/10 == mysqlPort
-}
-
-// isPortOfOtherGreetingServer knows the ports of FTP and SSH, whose servers speak first as those of NATS and MySQL do.
-func isPortOfOtherGreetingServer(port int) bool { return port == 21 || port == 22 }

@@ -61,30 +61,29 @@ func TestAnEndlessHeaderIsNotReadToItsEnd(t *testing.T) {
 	}
 }
 
-func TestASilentClientIsKnownByItsAddress(t *testing.T) {
+func TestTheGreetingFollowsTheBestEvidence(t *testing.T) {
+	greetings := Greetings{
+		ByAddr: map[string]Protocol{"127.0.0.1:3307": "nats"}, Likeliest: []Protocol{ProtocolPostgres, "nats"},
+		Env: []string{"DB=jdbc:mysql://db:1025/shop", "SPRING_MAIL_PORT=3025", "GMAIL_PORT=3026", "MAIL_PORT=13027"},
+	}
 	for _, c := range []struct {
-		host     string
-		port     int
-		want     Protocol
-		isSilent bool
+		host string
+		port int
+		want Protocol
+		how  certainty
 	}{
-		{"localhost", 4222, "nats", true},
-		{"events.test", 14229, "nats", true},
-		{"my-nats-1.test", 7000, "nats", true},
-		{"nats.test", 8222, ProtocolUnknown, false},
-		{"gnats.test", 7000, ProtocolUnknown, false},
-		{"events.test", 4230, ProtocolUnknown, false},
-		{"mail.test", 25, "smtp", true},
-		{"nats.test", 22, ProtocolUnknown, true},
-		{"nats.test", 3306, ProtocolMySQL, true},
-		{"localhost", 13307, ProtocolMySQL, true},
-		{"localhost", 33061, ProtocolMySQL, true},
-		{"localhost", 3300, ProtocolUnknown, false},
-		{"shop-mariadb.test", 7000, ProtocolMySQL, true},
-		{"mysql.test", 8080, ProtocolUnknown, false},
+		{"localhost", 3307, "nats", named},
+		{"db.test", 3307, ProtocolMySQL, evident},
+		{"localhost", 1025, ProtocolMySQL, evident},
+		{"localhost", 2525, "smtp", evident},
+		{"localhost", 3025, "smtp", evident},
+		{"localhost", 3026, "nats", guessed},
+		{"localhost", 3027, "nats", guessed},
+		{"shop-mariadb.test", 7000, ProtocolMySQL, evident},
+		{"gnats.test", 7000, "nats", guessed},
 	} {
-		if got, isSilent := protocolOfSilentClient(c.host, c.port); got != c.want || isSilent != c.isSilent {
-			t.Errorf("%s:%d is %q (silent: %t), want %q (%t)", c.host, c.port, got, isSilent, c.want, c.isSilent)
+		if g, how := greetings.choose(Attempt{Host: c.host, Port: c.port}, false); g.protocol != c.want || how != c.how {
+			t.Errorf("%s:%d gets %q (%d), want %q (%d)", c.host, c.port, g.protocol, how, c.want, c.how)
 		}
 	}
 }

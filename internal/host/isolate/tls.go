@@ -1,43 +1,72 @@
 package isolate
 
-import (
-	"net"
-	"slices"
-
-	"github.com/outboxtest/outboxtest/internal/host/backlog"
-	"github.com/outboxtest/outboxtest/internal/spec/brokers"
-)
+import "slices"
 
 // TLSClient is the plain text of a connection whose client may have begun with a TLS handshake.
 type TLSClient interface {
 	stream
 	// ExpectTLS makes the handshake without waiting for anything behind it.
 	ExpectTLS() error
+	// HasUnreadText reports whether the client has sent something behind that handshake. It does not wait.
+	HasUnreadText() bool
 	// Failure says why the client has sent nothing through its TLS, or is "".
 	Failure() string
 }
 
-// protocolOfSilentTLSClient knows the ports at which a client begins with the handshake, and then waits for the server to speak.
-func (r *router) protocolOfSilentTLSClient(port int) (protocol Protocol, isSilent bool) {
-	d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return slices.Contains(d.Opening.GreetsInTLSAtPorts, port) })
-	return Protocol(d.Kind), isKnown && r.routes.OfferTLS != nil
+// beginsWithTLS needs a client that has sent something.
+func (c *arrival) beginsWithTLS() bool {
+	const handshakeRecord = 0x16
+	_, isOffered := c.client.(TLSClient)
+	first, _ := peek(c.socket)
+	return isOffered && first == handshakeRecord
 }
 
-// plainTextOf returns false if the connection has ended.
-func (r *router) plainTextOf(socket *net.TCPConn, a Attempt, task *backlog.Task) (stream, bool) {
-	if r.routes.OfferTLS == nil {
-		return socket, true
+// shakeHands returns false if the connection has ended.
+func (r *router) shakeHands(c *arrival) bool {
+	c.task.End() // whoever offers TLS follows a client that speaks first
+	if c.client.(TLSClient).ExpectTLS() != nil {
+		r.closeUnused(c.client, c.Attempt)
+		return false
 	}
-	client := r.routes.OfferTLS(socket, a.Host)
-	if _, isSilent := r.protocolOfSilentTLSClient(a.Port); !isSilent {
-		return client, true
+	c.task.Resume()
+	c.isInTLS = true
+	return true
+}
+
+// shakeHandsBeforeGreeting is for an address that is known to lead to a server that speaks first. Its client may begin with
+// a handshake, which the greeting has to follow. The result is false if the connection has ended.
+func (r *router) shakeHandsBeforeGreeting(c *arrival) bool {
+	if r.routes.OfferTLS == nil || r.routes.isAtApp(c.Attempt) {
+		return true
 	}
-	task.End() // whoever offers TLS follows a client that speaks first
-	if client.ExpectTLS() != nil {
-		r.closeUnused(client, a)
-		return nil, false
+	kind, isKnown := r.kindAt(c.Attempt)
+	protocol := r.routes.greeterAt(c.Attempt)
+	isToServiceInTLS := usesTLSPort(c.Attempt) && r.routes.isAtService(c.Attempt)
+	if mayGreet := protocol != ProtocolUnknown || isToServiceInTLS; !kind.isInTLS && (isKnown || !mayGreet) {
+		return true
 	}
-	return client, true
+	if !r.isWaiting(c, !kind.isInTLS && !usesTLSPort(c.Attempt)) {
+		return !c.beginsWithTLS() || r.shakeHands(c)
+	}
+	r.kindByAddr.LoadOrStore(c.Addr(), addrKind{greeting: protocol})
+	return true
+}
+
+// greeterAt returns the protocol of the further destination at the address, if that speaks first.
+func (r Routes) greeterAt(a Attempt) Protocol {
+	if i := slices.IndexFunc(r.Destinations, func(d Destination) bool { return d.Protocol.greets() && a.isAt(d.UsualAddr) }); i >= 0 {
+		return r.Destinations[i].Protocol
+	}
+	return ProtocolUnknown
+}
+
+func (r Routes) isAtService(a Attempt) bool {
+	return slices.ContainsFunc(r.Services, func(s Service) bool { return s.replaces(a.Port) || slices.Contains(s.Hosts, a.Host) })
+}
+
+func usesTLSPort(a Attempt) bool {
+	_, isFound := findGreeter(func(g greeter) bool { return slices.Contains(g.TLSPorts, a.Port) })
+	return isFound
 }
 
 // closeUnused closes a connection that has no link to record why its TLS failed.

@@ -3,7 +3,6 @@ package isolate
 import (
 	"io"
 	"net"
-	"slices"
 	"testing"
 )
 
@@ -20,6 +19,8 @@ func (c watchedTLSClient) ExpectTLS() error {
 	return io.EOF
 }
 
+func (watchedTLSClient) HasUnreadText() bool { return false }
+
 func (watchedTLSClient) Failure() string { return "" }
 
 func TestAClientThatIsOfferedTLSIsWorkOnlyWhileItWaitsForTheRouter(t *testing.T) {
@@ -33,31 +34,23 @@ func TestAClientThatIsOfferedTLSIsWorkOnlyWhileItWaitsForTheRouter(t *testing.T)
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, hadWork := &router{ctx: t.Context()}, !isKnownByAddress
+		client, err := listener.Accept()
+		if err == nil {
+			_, err = client.Write([]byte("\x16\x03"))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, hadWork := &router{ctx: t.Context(), findClient: findNoClient}, !isKnownByAddress
 		look := func() { hadWork = r.backlog.HasWork() }
 		r.routes.OfferTLS = func(client *net.TCPConn, _ string) TLSClient { return watchedTLSClient{client, look} }
 		if isKnownByAddress {
 			r.routes.Destinations = []Destination{{UsualAddr: socket.LocalAddr().String(), HandOver: func(net.Conn) { look() }}}
 		}
 		r.route(socket.(*net.TCPConn), localAddrOf(socket.(*net.TCPConn)), r.backlog.Begin())
-		_ = socket.Close()
+		_, _ = socket.Close(), client.Close()
 		if hadWork != isKnownByAddress {
 			t.Errorf("the address names the server: %v; the client counted as work: %v", isKnownByAddress, hadWork)
 		}
-	}
-}
-
-func TestTheWaitForAHandshakeBeforeAGreetingIsNoWork(t *testing.T) {
-	const smtpsPort = 465
-	r := &router{ctx: t.Context()}
-	var hadWork []bool
-	look := func() { hadWork = append(hadWork, r.backlog.HasWork()) }
-	r.routes.OfferTLS = func(client *net.TCPConn, _ string) TLSClient {
-		look()
-		return watchedTLSClient{client, look}
-	}
-	r.plainTextOf(&net.TCPConn{}, Attempt{Port: smtpsPort}, r.backlog.Begin())
-	if want := []bool{true, false}; !slices.Equal(hadWork, want) {
-		t.Errorf("before and during the handshake, the client counted as work: %v, want %v", hadWork, want)
 	}
 }

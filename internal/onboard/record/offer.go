@@ -198,8 +198,11 @@ func (o *offer) DialLike(ctx context.Context, a isolate.Attempt) (net.Conn, erro
 	return o.app.DialLike(ctx, a)
 }
 
-// Folders implements [capture.Overlaid].
+// Folders implements [capture.Isolated].
 func (o *offer) Folders() isolate.Folders { return o.app.Folders() }
+
+// Greetings implements [capture.Isolated].
+func (o *offer) Greetings() isolate.Greetings { return o.app.Greetings() }
 
 // CountChanges implements [capture.Service].
 func (o *offer) CountChanges() int { return o.app.CountChanges() }

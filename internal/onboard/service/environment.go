@@ -8,14 +8,11 @@ import (
 	"path"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
-	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -169,7 +166,7 @@ func (svc *Service) isEmptyByChoice(s hints.Setting) bool {
 // the trial's server, and has the form that the service expects.
 func (svc *Service) addressOf(s hints.Setting) string {
 	switch m := svc.Draft.Manifest; {
-	case !m.Isolate, svc.Destination().Hints.NeedsTemplates, svc.hasUnknownMySQLPort(s):
+	case !m.Isolate, svc.Destination().Hints.NeedsTemplates:
 	case unusableAddressPattern.MatchString(s.Value), strings.Contains(s.Template, "{{.Port}}"):
 	default:
 		return svc.trialValueOf(s)
@@ -235,18 +232,6 @@ func (svc *Service) AddExampleVariables() bool {
 	before := len(svc.EnvOf(manifest.RoleApp))
 	svc.usesExample = svc.Draft.Manifest.Isolate
 	return len(svc.EnvOf(manifest.RoleApp)) > before
-}
-
-var portPattern = lazyregexp.New(`(?i)(?:^|:|port=)(\d{4,5})(?:$|[/);])`)
-
-// hasUnknownMySQLPort reports whether an isolated client would wait in vain for the server's greeting at the setting's port.
-func (svc *Service) hasUnknownMySQLPort(s hints.Setting) bool {
-	match := portPattern.FindStringSubmatch(s.Value)
-	if match == nil || svc.Database().Dialect != databases.MySQLDialect || !strings.Contains(s.Template, ".Database.") {
-		return false
-	}
-	port, _ := strconv.Atoi(match[1])
-	return !isolate.IsMySQLPort(port)
 }
 
 var (

@@ -24,6 +24,9 @@ func (sup *Supplier) adapt(ctx context.Context, f *watch.Findings) (why string, 
 	if why := sup.whyServerNeedsTLS(f); why != "" {
 		return sup.OfferTLS(why), nil
 	}
+	if why := sup.tryNextGreeting(f.Attempts); why != "" {
+		return why, nil
+	}
 	if a, ok := sup.refusedDestination(f.Attempts, false); ok {
 		sup.SetKind(brokers.Kind(a.Protocol), DescribeAttempt(a))
 		sup.hasSeenBroker = true
@@ -126,7 +129,7 @@ func (sup *Supplier) mayLackVariables(f *watch.Findings) bool {
 
 // ShouldRestart reports whether [Supplier.adapt] would change something even if the service has not failed yet.
 func (sup *Supplier) ShouldRestart(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
-	if sup.serverInTLS(attempts) != "" {
+	if sup.hasDeclinedGreeting(attempts) || sup.serverInTLS(attempts) != "" {
 		return true
 	}
 	_, isOtherBroker := sup.refusedDestination(attempts, false)

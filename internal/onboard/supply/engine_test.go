@@ -74,7 +74,7 @@ func TestVariablesLeadToMySQL(t *testing.T) {
 	files := map[string]string{".env": "DSN=clerk:hunter2@tcp(localhost:3306)/shop\nMYSQL_HOST=db\nMYSQL_PORT=5506\nMYSQL_DATABASE=shop\nPGHOST=db"}
 	for isolates, want := range map[bool]string{
 		false: "{{.Database.User}}:{{.Database.Password}}@tcp({{.Database.Addr}})/{{.Database.Name}} {{.Database.Host}} {{.Database.Port}} {{.Database.Name}} ",
-		true:  "clerk:hunter2@tcp(localhost:3306)/shop db {{.Database.Port}} shop db", // no client is known by the port 5506
+		true:  "clerk:hunter2@tcp(localhost:3306)/shop db 5506 shop db",
 	} {
 		in := preparedInit(t, isolates, files)
 		in.Draft.Manifest.Database.Kind = string(databases.MySQL)

@@ -51,7 +51,7 @@ func WithLikelyProtocol(a isolate.Attempt) isolate.Attempt {
 		return a
 	}
 	if d, ok := brokers.Find(func(d brokers.Descriptor) bool {
-		return d.IsFinal && slices.Contains(d.Opening.GreetsInTLSAtPorts, a.Port)
+		return d.IsFinal && slices.Contains(d.Opening.Greeting.TLSPorts, a.Port)
 	}); ok {
 		a.Protocol = isolate.Protocol(d.Kind)
 	} else if isHTTPS(a) && !strings.HasSuffix(a.Host, ".amazonaws.com") {

@@ -47,6 +47,8 @@ type destinations struct {
 	hasSeenBroker, createsTopicsLate bool
 	// Caches are the first connections to each port of a server that may be a cache.
 	Caches []isolate.Attempt
+	// triedProtocols has those whose greetings were not answered, by address.
+	triedProtocols map[string][]isolate.Protocol
 	// TriedKinds are the final destinations and the caches that init has changed to.
 	TriedKinds []brokers.Kind
 	// triedAddrs are the addresses and the mocks that init has given a further destination, and triedMocks those that it made the first.

@@ -28,8 +28,11 @@ func natsDescriptor() Descriptor {
 			User:     Setting{Flag: "user", EnvVariables: []string{"NATS_USER", "NATS_USERNAME"}},
 			Password: Setting{Flag: "pass", EnvVariables: []string{"NATS_PASSWORD", "NATS_PASS"}},
 		},
-		Opening: Opening{Starts: []string{"CONNECT {"}, GreetsAtPort: isNATSPort, GreetsAtHost: "nats"},
-		Hints:   Hints{Libraries: `\bj?nats\b`, Names: `(^|_)NATS`, Addresses: `^nats://`, NodeLibrariesWithoutURLLogin: `"(nats|@nats-io/.*)"`},
+		Opening: Opening{Starts: []string{"CONNECT {"}, Greeting: Greeting{
+			Text:     `INFO {"server_id":"outboxtest","version":"2.10.0","proto":1,"headers":true,"max_payload":1048576}` + "\r\n",
+			IsAnswer: isOneOf("CONN"), IsUsualPort: isNATSPort, Words: []string{"nats"},
+		}},
+		Hints: Hints{Libraries: `\bj?nats\b`, Names: `(^|_)NATS`, Addresses: `^nats://`, NodeLibrariesWithoutURLLogin: `"(nats|@nats-io/.*)"`},
 	}
 }
 

@@ -2,6 +2,7 @@ package brokers
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 )
 
@@ -13,12 +14,26 @@ type Opening struct {
 	Matches func(p []byte) (matches, isDecided bool)
 	// HTTPMarks is for a protocol on top of HTTP. The head of each request contains one of these texts.
 	HTTPMarks []string
-	// GreetsAtPort knows the usual ports of a server that speaks first, and GreetsAtHost is a word in its usual host
-	// names. Its clients wait in silence, so only the address tells their protocol.
-	GreetsAtPort func(port int) bool
-	GreetsAtHost string
-	// GreetsInTLSAtPorts lists the ports at which such a server speaks only after the client's TLS handshake.
-	GreetsInTLSAtPorts []int
+	// Greeting is the zero value unless the server speaks first.
+	Greeting Greeting
+}
+
+// Greeting describes a server whose clients wait in silence, so that their protocol has to be guessed.
+type Greeting struct {
+	// Text makes a client answer, and IsAnswer takes the first four bytes that it sends then.
+	Text     string
+	IsAnswer func(p []byte) bool
+	// IsUsualPort and TLSPorts know where such servers listen. At the second, the greeting follows the client's handshake.
+	IsUsualPort func(port int) bool
+	TLSPorts    []int
+	// Words are those by which a host, a variable or the scheme of a URL names such a server.
+	Words []string
+}
+
+func isOneOf(answers ...string) func([]byte) bool {
+	return func(p []byte) bool {
+		return slices.ContainsFunc(answers, func(answer string) bool { return bytes.HasPrefix(bytes.ToUpper(p), []byte(answer)) })
+	}
 }
 
 // Recognizes reports whether p are the first bytes of a client. If isDecided is false, more bytes may change the answer.

@@ -26,7 +26,10 @@ func smtpDescriptor() Descriptor {
 		WordForTopic: "a recipient", CheckTopic: refuseMailTopic,
 		IsFinal: true, TakesMail: true, IsEmulatedInMemory: true, ConnectsOnDemand: true,
 		DefaultRefusals: []faults.Refusal{SMTPLocalError, SMTPClosing}, PoisonRefusal: SMTPRejected, Refusals: smtpRefusals,
-		Opening: Opening{GreetsAtPort: func(port int) bool { return slices.Contains([]int{25, 587, 1025, 2525}, port) }, GreetsInTLSAtPorts: []int{465, 2465}},
+		Opening: Opening{Greeting: Greeting{
+			Text: "220 localhost ESMTP\r\n", IsAnswer: isOneOf("EHLO", "HELO"), Words: []string{"smtp", "smtps", "mail", "email", "mailer"},
+			IsUsualPort: func(port int) bool { return slices.Contains([]int{25, 587, 1025, 2525}, port) }, TLSPorts: []int{465, 2465},
+		}},
 	}
 }
 

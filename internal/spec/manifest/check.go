@@ -61,6 +61,7 @@ func checkTarget(t Target, f *problemList) {
 	checkSchema(t, f)
 	checkDatabase(t.Manifest, f)
 	checkImages(t.Manifest, f)
+	checkProtocols(t.Manifest, f)
 	checkBroker(t.Broker, f)
 	checkAnswer(t, f)
 	checkDestinations(t, f)

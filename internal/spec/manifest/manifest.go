@@ -21,6 +21,9 @@ type Manifest struct {
 	// Isolate runs each of the target's processes in a network of its own, in which the addresses and logins that
 	// the program uses by itself lead to the trial's servers. See docs/guides/isolate.md.
 	Isolate bool `yaml:"isolate,omitempty"`
+	// Protocols is a map from an address to the server whose greeting its clients wait for: mysql, nats, smtp, or other for none.
+	// It needs Isolate.
+	Protocols map[string]string `json:",omitempty" yaml:"protocols,omitempty"`
 	// Unpack runs each image as a process of this machine, and not in the container engine. It needs Isolate. See
 	// docs/guides/containers.md.
 	Unpack bool `json:",omitempty" yaml:"unpack,omitempty"`

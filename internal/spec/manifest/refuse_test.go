@@ -25,7 +25,7 @@ var refusals = []refusal{
 	{"nothing at all", sound, "# nothing\n",
 		`m.yaml:1:1: the file is empty; write at least name, app, relay, committed and event`},
 	{"no mapping", sound, "just words\n",
-		`m.yaml:1:1: this is "just words"; write a mapping with some of: name, isolate, unpack, server-images, tls, build, schema, database, postgres, broker, app, relay, consumer, consumers, destinations, state, handlers, services, not-started, setup, requests, routes, committed, operations, outbox, pending, event, drain, claims, limits, alarm, clock`},
+		`m.yaml:1:1: this is "just words"; write a mapping with some of: name, isolate, protocols, unpack, server-images, tls, build, schema, database, postgres, broker, app, relay, consumer, consumers, destinations, state, handlers, services, not-started, setup, requests, routes, committed, operations, outbox, pending, event, drain, claims, limits, alarm, clock`},
 	{"no YAML", "name: my-outbox", "name: [my-outbox",
 		`m.yaml:2:1: this is not YAML: ',' or ']' must be specified`},
 	{"two documents", "committed:", "---\ncommitted:",

@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"net"
-	"net/netip"
 	"net/url"
 	"os"
 	"slices"
@@ -110,13 +109,19 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 		return err
 	}
 	toBroker := brokerLogin(s.brokerKind(), a.Broker)
-	routes := isolate.Routes{Database: isolate.Protocol(s.dialect()), HandOver: func(at isolate.Attempt, client net.Conn, firstBytes []byte) {
+	routes := isolate.Routes{Database: isolate.Protocol(s.dialect()), Greetings: l.greetings(spec.Env)}
+	routes.HandOver = func(at isolate.Attempt, client net.Conn, firstBytes []byte, answers *isolate.Answers) {
+		entrance, logIn := s.entrances[faults.Broker], toBroker
 		if at.LedTo == isolate.LedToDatabase {
-			s.entrances[faults.Postgres].Admit(client, firstBytes, func(server net.Conn) io.ReadWriteCloser { return toDatabase(at, server) })
-		} else {
-			s.entrances[faults.Broker].Admit(client, firstBytes, toBroker)
+			entrance, logIn = s.entrances[faults.Postgres], func(server net.Conn) io.ReadWriteCloser { return toDatabase(at, server) }
 		}
-	}}
+		entrance.Admit(client, firstBytes, func(server net.Conn) io.ReadWriteCloser {
+			if logIn == nil {
+				return answers.Follow(server)
+			}
+			return answers.Follow(logIn(server))
+		})
+	}
 	routes.Destinations, routes.OfferTLS = s.destinations, s.tlsOffer()
 	if s.dialApp != nil {
 		routes.DialApp, routes.AppPorts = s.dialApp, []int{l.Target.App.Port}
@@ -197,7 +202,7 @@ func (s *isolation) attempts() []isolate.Attempt {
 
 // describeRefused says what the program has asked for and not got, or returns "".
 func (s *isolation) describeRefused() string {
-	text := isolate.DescribeRefused(s.name, s.attempts(), s.dialect(), s.brokerKind())
+	text := isolate.DescribeRefused(s.name, s.attempts(), s.brokerKind())
 	if s.mysql != nil && s.mysql.HasReadLog() && len(s.mysql.Aliases().Names()) > 0 {
 		text = strings.TrimPrefix(fmt.Sprintf("%s; %s reads the binary log, where the database %s has the trial's name, so hand it {{.Database.Name}} with env", text, s.name, s.mysql.Aliases().Names()[0]), "; ")
 	}
@@ -320,8 +325,30 @@ func (in *Instance) ListeningPorts() []int {
 
 // DialLike connects to the trial's server that the isolated instance would reach with such an attempt, so that any login works.
 func (in *Instance) DialLike(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
-	if a.IsToDatabase() {
-		a.Port = int(netip.MustParseAddrPort(isolate.DatabaseAddr).Port())
+	if in.isolation == nil {
+		return nil, fmt.Errorf("%s is not isolated", in.ID)
 	}
-	return in.dialPort(ctx, a.Port)
+	return in.isolation.namespace.DialLike(ctx, a)
+}
+
+// Greetings returns what a test command needs to reach the servers of an isolated instance.
+func (in *Instance) Greetings() isolate.Greetings {
+	if in.isolation == nil {
+		return isolate.Greetings{}
+	}
+	greetings := in.isolation.launcher.greetings(nil)
+	greetings.Likeliest = append(greetings.Likeliest, isolate.Protocol(in.isolation.brokerKind()))
+	return greetings
+}
+
+func (l *Launcher) greetings(env []string) isolate.Greetings {
+	greetings := isolate.Greetings{ByAddr: map[string]isolate.Protocol{}, Env: env, Likeliest: []isolate.Protocol{isolate.Protocol(l.Stack.Database.Descriptor().Dialect)}}
+	for addr, protocol := range l.Target.Protocols {
+		greetings.ByAddr[addr] = isolate.Protocol(protocol)
+	}
+	// Without a topic, the broker may only be the one with which init begins.
+	if b := l.Target.Broker; len(b.Topics) > 0 || b.Stream+b.ExistingStream != "" {
+		greetings.Likeliest = append(greetings.Likeliest, isolate.Protocol(l.Stack.Broker.Descriptor().Kind))
+	}
+	return greetings
 }

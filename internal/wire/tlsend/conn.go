@@ -6,11 +6,14 @@ package tlsend
 
 import (
 	"crypto/tls"
+	"errors"
 	"io"
 	"net"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
@@ -66,6 +69,26 @@ func (c *Conn) ExpectTLS() error {
 	c.upgrade = nil
 	c.mu.Unlock()
 	return c.handshake()
+}
+
+// HasUnreadText follows [Conn.ExpectTLS], and reports whether Read would return without a wait. The client's first text may have
+// come with the end of its handshake, so the socket does not show that.
+func (c *Conn) HasUnreadText() bool {
+	if len(c.passed) > 0 || c.SetReadDeadline(time.Unix(1, 0)) != nil {
+		return true
+	}
+	defer func() { _ = c.SetReadDeadline(time.Time{}) }() // the next read reports a closed socket
+	const maxRecordBytes = 16 << 10
+	stream, _ := c.stream()
+	text := make([]byte, maxRecordBytes)
+	n, err := stream.Read(text)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.passed = text[:n]; n > 0 {
+		c.hasDecryptedData = true
+		c.rememberRecord(n)
+	}
+	return !errors.Is(err, os.ErrDeadlineExceeded)
 }
 
 // stream returns where the plain text comes from and goes to now.

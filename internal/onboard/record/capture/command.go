@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
 	"syscall"
 
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
@@ -24,7 +25,12 @@ func (p *Proxy) StartCommand(ctx context.Context, command proc.Spec, isIsolated 
 	if p.network != nil { // it may have the overlays of an earlier start
 		_ = p.network.Close() // the guard ends what is left
 	}
-	folders, routes := p.foldersOfService(), isolate.Routes{DialAll: p.dialForCommand, AppPorts: p.listeningPorts()}
+	folders, greetings := p.isolationOfService()
+	greetings.Env = command.Env
+	if command.Env == nil {
+		greetings.Env = os.Environ()
+	}
+	routes := isolate.Routes{DialAll: p.dialForCommand, AppPorts: p.listeningPorts(), Greetings: greetings}
 	if p.network, err = isolate.Open(ctx, isolate.Options{SelfCommand: self, Guard: command.Guard, Routes: routes, Folders: folders}); err != nil {
 		return nil, err
 	}
@@ -36,18 +42,21 @@ func (p *Proxy) StartCommand(ctx context.Context, command proc.Spec, isIsolated 
 	return process, err
 }
 
-// Overlaid is a [Service] that sees overlays in place of the user's folders.
-type Overlaid interface{ Folders() isolate.Folders }
+// Isolated is a [Service] that has namespaces of its own.
+type Isolated interface {
+	Folders() isolate.Folders
+	Greetings() isolate.Greetings
+}
 
-func (p *Proxy) foldersOfService() isolate.Folders {
+func (p *Proxy) isolationOfService() (isolate.Folders, isolate.Greetings) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.current != nil {
-		if s, isOverlaid := p.current.Service.(Overlaid); isOverlaid {
-			return s.Folders()
+		if s, isIsolated := p.current.Service.(Isolated); isIsolated {
+			return s.Folders(), s.Greetings()
 		}
 	}
-	return isolate.Folders{}
+	return isolate.Folders{}, isolate.Greetings{}
 }
 
 func (p *Proxy) dialForCommand(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
