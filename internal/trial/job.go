@@ -317,6 +317,8 @@ type Options struct {
 	System SystemUse
 	// NewApp restarts the app of a standing system, because it remembers the request.
 	NewApp bool
+	// IsUrgent sends the first request at the very time of State, which takes a boot. Its signature may last only seconds.
+	IsUrgent bool
 	// State is what the trial begins from, in place of the manifest's setup. It may be nil.
 	State *State
 	// Learned is what the fault-free trial of the operations has shown, for a scenario that names operations.

@@ -73,7 +73,10 @@ func (l *Live) Start(ctx context.Context, roles ...faults.Role) error {
 	if err := l.trial.awaitReady(ctx, roles...); err != nil {
 		return err
 	}
-	return l.trial.rememberStartups(ctx, "")
+	if err := l.trial.rememberStartups(ctx, ""); err != nil {
+		return err
+	}
+	return l.trial.awaitTimeOfState(ctx)
 }
 
 // IsInStandingSystem reports whether earlier trials have used the same processes.

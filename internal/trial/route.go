@@ -25,6 +25,8 @@ type Route struct {
 	Session []manifest.Request
 	// Logins are repeated only if the app asks for one, because a token may expire during a run or an outage.
 	Logins []manifest.Request
+	// IsUrgent is [Options.IsUrgent].
+	IsUrgent bool
 }
 
 // withTarget calls use with a job that has the same servers and processes, and other keys about what they owe.
@@ -45,7 +47,7 @@ func (j *Job) executeRoute(ctx context.Context, s scenario.Scenario, baseline *p
 		r = r.ForResend()
 	}
 	s.Route = r.Name
-	o.State, o.ReadsControls, o.Learned.Outbox = o.Route.State, false, r.Outbox
+	o.State, o.IsUrgent, o.ReadsControls, o.Learned.Outbox = o.Route.State, o.Route.IsUrgent, false, r.Outbox
 	target := r.Target(j.launcher.Target)
 	target.App.Place = slices.Concat(o.Route.Session, target.App.Place)
 	for _, login := range o.Route.Logins { // a trial that begins from a state runs no setup
@@ -112,7 +114,7 @@ func (j *Job) ObserveRequests(ctx context.Context, state *State, use Observer) e
 	return j.ObserveRequestsWith(ctx, Options{State: state}, use)
 }
 
-// ObserveRequestsWith is [Job.ObserveRequests] with the options State, System and NewApp. To leave the system standing, use must
+// ObserveRequestsWith is [Job.ObserveRequests] with the options State, System and IsUrgent. To leave the system standing, use must
 // leave it at rest.
 func (j *Job) ObserveRequestsWith(ctx context.Context, options Options, use Observer) error {
 	_, err := j.withTarget(manifest.WithoutOrders(j.launcher.Target), func(j *Job) (Outcome, error) {

@@ -98,6 +98,9 @@ func (t *trial) startInstances(ctx context.Context, pace scenario.Pace) error {
 	if err := t.rememberStartups(ctx, pace); err != nil {
 		return err
 	}
+	if err := t.awaitTimeOfState(ctx); err != nil {
+		return err
+	}
 	if err := t.cluster.BeginLag(ctx); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -65,7 +66,8 @@ func (t *trial) canShareSystem(j *Job) bool {
 // takeSystem returns the standing system, suspended and with the trial's state. Otherwise it ends that system, and returns nil.
 func (j *Job) takeSystem(ctx context.Context, t *trial) (*system, error) {
 	s := j.standing.system
-	if s == nil || !t.keepsSystem || t.options.System != ReuseSystem || !s.fits(j.launcher, t) {
+	mayReuse := t.keepsSystem && t.options.System == ReuseSystem && !t.options.IsUrgent
+	if s == nil || !mayReuse || !s.fits(j.launcher, t) {
 		return nil, j.EndSystem()
 	}
 	state := cmp.Or(t.options.State, s.stateAfterStartup)
@@ -155,6 +157,9 @@ func (t *trial) suspendForNextTrial(ctx context.Context) bool {
 // findStray says whether the first request has done less than it does in new processes, before any fault could hinder it. A
 // cache or an expired login may then have kept it from the code that the trial is about.
 func (t *trial) findStray(ctx context.Context, h []history.Event) (Stray, error) {
+	if slices.ContainsFunc(h, t.mayHaveExpired) {
+		return Refused, nil
+	}
 	var call *history.Call
 	for _, e := range h {
 		switch {
@@ -172,6 +177,16 @@ func (t *trial) findStray(ctx context.Context, h []history.Event) (Stray, error)
 		}
 	}
 	return NotStrayed, nil
+}
+
+// mayHaveExpired reports whether the event is an answer that a login or a signature would get once the clock has moved on.
+func (t *trial) mayHaveExpired(e history.Event) bool {
+	if e.Answer == nil || e.Answer.Outcome == history.OK {
+		return false
+	}
+	isCopy := t.route != nil && t.route.IsResent
+	hasStatus := func(status string) bool { return strings.HasPrefix(e.Answer.Status, "HTTP "+status) }
+	return hasStatus("401") || isCopy && (hasStatus("400") || hasStatus("403"))
 }
 
 // Stray says how a request in the standing system has differed from the same request in new processes.

@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -113,9 +114,14 @@ func (t *trial) watchSetup(ctx context.Context, run func() error) error {
 
 // restoreTime comes before the trial has a database, because a session keeps the time with which it has begun.
 func (t *trial) restoreTime() {
-	if s := t.options.State; s != nil && t.isOnClock {
-		t.recorder.ShiftWallClock(t.launcher.Clock.BeginAt(s.time))
+	if t.options.State == nil || !t.isOnClock {
+		return
 	}
+	begin := t.options.State.time
+	if t.options.IsUrgent {
+		begin = begin.Add(-leadOfUrgentRequest)
+	}
+	t.recorder.ShiftWallClock(t.launcher.Clock.BeginAt(begin))
 }
 
 // restoreState needs the side services to be ready.
@@ -165,4 +171,36 @@ func (s State) WithWorkOf(later State, tables []string, took time.Duration) *Sta
 	}
 	later.contentByOwner, later.time = contentByOwner, s.time.Add(took)
 	return &later
+}
+
+// leadOfUrgentRequest is how long before its state's time an urgent request's system boots, so that the start does not use up the
+// request's seconds.
+const leadOfUrgentRequest = time.Minute
+
+// awaitTimeOfState skips to the moment at which an urgent request was recorded.
+func (t *trial) awaitTimeOfState(ctx context.Context) error {
+	const longestStep = 5 * time.Second
+	if !t.options.IsUrgent || !t.isOnClock {
+		return nil
+	}
+	if err := t.drain.AwaitFirstPoll(ctx); err != nil {
+		return err
+	}
+	return t.recorder.PollUntil(ctx, func() (bool, error) {
+		for {
+			left := t.options.State.time.Sub(t.launcher.Clock.Now())
+			if left <= 0 || !t.nemesis.AreFaultsWaiting() {
+				return left <= 0, t.health.Err()
+			}
+			if hasSkipped, err := t.skipper.SkipAtMost(ctx, min(left, longestStep)); !hasSkipped || err != nil {
+				return false, cmp.Or(err, t.health.Err())
+			}
+		}
+	})
+}
+
+// AtTimeOf returns the state with the time of another.
+func (s State) AtTimeOf(other *State) *State {
+	s.time = other.time
+	return &s
 }

@@ -1,6 +1,7 @@
 package route
 
 import (
+	"bytes"
 	"slices"
 	"time"
 
@@ -99,4 +100,11 @@ func (a Activity) changedRows() map[string]bool {
 		}
 	}
 	return identities
+}
+
+// HasSentAllOf reports whether each message of the other activity is one of this one's too, byte for byte.
+func (a Activity) HasSentAllOf(other Activity) bool {
+	return !slices.ContainsFunc(other.Sent, func(m Message) bool {
+		return !slices.ContainsFunc(a.Sent, func(own Message) bool { return own.Topic == m.Topic && bytes.Equal(own.Body, m.Body) })
+	})
 }

@@ -39,26 +39,60 @@ type lesson struct {
 	// rest is what the service has done before the request, about the earlier ones.
 	rest               route.Activity
 	isInStandingSystem bool
+	// isUrgent is [trial.Options.IsUrgent]. mayHaveExpired means that the second copy of a request with a key was turned away.
+	isUrgent, mayHaveExpired bool
 }
 
-// takeLesson sends the request alone. If that does not work, it tries again with the request's session.
+// takeLesson sends the request alone. If that does not work, it tries again with the request's session, and then at its recorded time.
 func (p *playback) takeLesson(ctx context.Context, job lessonJob, s sample) (*lesson, error) {
-	alone, err := p.tryLesson(ctx, job, s, nil)
+	alone, err := p.tryLesson(ctx, job, s)
 	if err != nil || alone.hasWorked() && alone.isSilent() {
 		return alone, err
 	}
 	session := sessionOf(s.request, s.earlierRequests)
-	if len(session.earlier) == 0 {
+	switch {
+	case len(session.earlier) == 0:
+	case alone.hasWorked():
+		alone.request, alone.logins, alone.stateAtRest = session.request, session.earlier, alone.stateAtRest.WithValues(session.values)
+	default:
+		s.request = session.request
+		if l, err := p.tryLessonOnce(ctx, job, p.newLesson(s, session.earlier)); err != nil || l.hasWorked() {
+			return l, err
+		}
+	}
+	if alone.hasWorked() || alone.stateAtRest == nil {
 		return alone, nil
 	}
-	if s.request = session.request; alone.hasWorked() {
-		alone.request, alone.logins, alone.stateAtRest = s.request, session.earlier, alone.stateAtRest.WithValues(session.values)
-		return alone, nil
+	return p.tryUrgently(ctx, job, alone)
+}
+
+func (p *playback) newLesson(s sample, session []manifest.Request) *lesson {
+	return &lesson{sample: &s, Lesson: route.Lesson{Background: p.background}, oldRows: p.oldRows, session: session}
+}
+
+// tryUrgently serves a request that the rest before it has spoiled: its signature has expired, or the job that it cancels has run.
+func (p *playback) tryUrgently(ctx context.Context, job lessonJob, failed *lesson) (*lesson, error) {
+	try := func(state *trial.State) (*lesson, error) {
+		l := p.newLesson(*failed.sample, nil)
+		l.state, l.isUrgent = state, true
+		return p.tryLessonOnce(ctx, job, l)
 	}
-	if l, err := p.tryLesson(ctx, job, s, session.earlier); err != nil || l.hasWorked() {
+	if l, err := try(failed.stateAtRest.AtTimeOf(failed.state)); err != nil || l.hasWorked() {
 		return l, err
 	}
-	return alone, nil
+	if p.background.CountWork(failed.rest) == 0 {
+		return failed, nil
+	}
+	l, err := try(failed.state)
+	if err != nil || !l.hasWorked() {
+		return failed, err
+	}
+	// No trial could tell an output of this request from the work of the earlier ones, so it must have none.
+	if !failed.rest.HasSentAllOf(l.Activity) {
+		return failed, nil
+	}
+	l.entry, l.Sent, l.Delivered, l.CallsByProgram = manifest.Route{}, nil, nil, nil
+	return l, nil
 }
 
 func (l *lesson) hasWorked() bool { return l.whyFailed == "" && !l.hasLostFootprint() }
@@ -69,29 +103,29 @@ func (l *lesson) hasLostFootprint() bool {
 }
 
 // tryLesson repeats the lesson on a boot if the standing processes may have kept it from showing all.
-func (p *playback) tryLesson(ctx context.Context, job lessonJob, s sample, session []manifest.Request) (*lesson, error) {
-	l, err := p.tryLessonOnce(ctx, job, s, session)
+func (p *playback) tryLesson(ctx context.Context, job lessonJob, s sample) (*lesson, error) {
+	l, err := p.tryLessonOnce(ctx, job, p.newLesson(s, nil))
 	if err != nil || !l.isInStandingSystem || p.isLikePass(l) {
 		return l, err
 	}
-	return p.tryLessonOnce(ctx, job.onBoot(), s, session)
+	return p.tryLessonOnce(ctx, job.onBoot(), p.newLesson(s, nil))
 }
 
 // isLikePass reports whether the request has done all that it did in the pass, and nothing of the earlier requests is mixed in.
 func (p *playback) isLikePass(l *lesson) bool {
-	if !l.hasWorked() || !l.HasAll(p.background.ChangesOf(l.Call, p.activity), l.Calls[0]) {
+	if !l.hasWorked() || l.mayHaveExpired || !l.HasAll(p.background.ChangesOf(l.Call, p.activity), l.Calls[0]) {
 		return false
 	}
 	return p.background.BacklogAt(l.SentAt, p.activity, l.outbox).IsClearedBy(l.rest, l.Activity)
 }
 
-func (p *playback) tryLessonOnce(ctx context.Context, job lessonJob, s sample, session []manifest.Request) (*lesson, error) {
-	l, isLearned := &lesson{sample: &s, Lesson: route.Lesson{Background: p.background}, oldRows: p.oldRows, session: session}, false
-	err := job.observe(ctx, s.state, l, func(ctx context.Context, o *trial.Observed) (err error) {
+func (p *playback) tryLessonOnce(ctx context.Context, job lessonJob, l *lesson) (*lesson, error) {
+	isLearned := false
+	err := job.observe(ctx, l.state, l, func(ctx context.Context, o *trial.Observed) (err error) {
 		if err := l.saveStateAtRest(ctx, o); err != nil {
 			return err
 		}
-		if l.Lesson, err = l.send(ctx, o, s.request, 1); err != nil {
+		if l.Lesson, err = l.send(ctx, o, l.request, 1); err != nil {
 			return err
 		}
 		isLearned = true
@@ -113,6 +147,10 @@ func (p *playback) tryLessonOnce(ctx context.Context, job lessonJob, s sample, s
 }
 
 func (l *lesson) saveStateAtRest(ctx context.Context, o *trial.Observed) (err error) {
+	if l.isUrgent {
+		l.stateAtRest = l.state
+		return nil
+	}
 	if err := o.AwaitRest(ctx, l.Background); err != nil {
 		return err
 	}
@@ -138,7 +176,7 @@ func (j lessonJob) onBoot() lessonJob { return lessonJob{j.RequestObserver, j.us
 
 // observe calls use in a system that has the state. A refused request leaves that system standing.
 func (j lessonJob) observe(ctx context.Context, state *trial.State, l *lesson, use trial.Observer) (refusal error) {
-	options := trial.Options{State: state, System: j.use}
+	options := trial.Options{State: state, System: j.use, IsUrgent: l.isUrgent}
 	if len(l.session) > 0 { // no other lesson may find that session in the app's memory
 		options.System = trial.BootAndEnd
 	}
@@ -191,11 +229,13 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 // sendAgain sets [route.Lesson.Again]. Only for a request with a key is it worth waiting for what follows the answer.
 func (l *lesson) sendAgain(ctx context.Context, o *trial.Observed) error {
 	begin := o.Elapsed()
-	if a := o.Place(ctx, scenario.Order{Order: "o1"}); a.Response.Status == 0 || a.Response.Status == http.StatusTooManyRequests {
+	status := o.Place(ctx, scenario.Order{Order: "o1"}).Response.Status
+	if status == 0 || status == http.StatusTooManyRequests {
 		return nil
 	}
 	await := o.DB.FlushCommits
 	if route.KeyOf(l.request).Kind != "" {
+		l.mayHaveExpired = slices.Contains([]int{http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden}, status)
 		await = func(ctx context.Context) error { return o.AwaitRest(ctx, l.Background) }
 	}
 	if err := await(ctx); err != nil {

@@ -197,7 +197,10 @@ func (f *finder) addJudged(name string, l *lesson, r *route.Route) {
 	if r.Doubt != "" {
 		f.found.Doubts = append(f.found.Doubts, name+" "+r.Doubt)
 	}
-	l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session, Logins: l.logins}
+	if l.isUrgent && r.Resend != nil {
+		f.found.Doubts = append(f.found.Doubts, name+" is accepted only for seconds after its recording, so its later retries are not tested: allow five minutes in the test")
+	}
+	l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session, Logins: l.logins, IsUrgent: l.isUrgent}
 	f.found.Judged = append(f.found.Judged, l.judged)
 }
 
@@ -244,7 +247,7 @@ func (f *finder) unexplainedTypes() []string {
 // findOrder looks for one route that can be repeated, or tries only the named one.
 func (f *finder) findOrder(ctx context.Context, name string) error {
 	candidates := lists.Keep(f.lessons, func(l *lesson) bool {
-		isWanted := l.judged != nil && (name == "" || name == l.judged.Name)
+		isWanted := l.judged != nil && !l.isUrgent && (name == "" || name == l.judged.Name)
 		return isWanted && l.judged.MayRepeat(l.Lesson)
 	})
 	slices.SortStableFunc(candidates, func(a, b *lesson) int { return route.CompareAsOrders(a.judged.Route, b.judged.Route) })

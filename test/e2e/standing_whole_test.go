@@ -7,18 +7,16 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/builtin"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/properties"
-	"github.com/outboxtest/outboxtest/targets"
 	"github.com/outboxtest/outboxtest/test/internal/turns"
 )
 
-// The mutants are those that a timed cell or a cell on empty tables catches. With costly starts, these cells run in chains.
-func TestSharedStartsKeepTheVerdictOfAQuickRun(t *testing.T) {
+// The mutants are those that a timed cell or a cell on empty tables catches. One job runs them all in its standing system.
+func TestAStandingSystemKeepsTheVerdictOfAQuickRun(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]properties.Verdict{
 		"polling": properties.Pass, "cdc": properties.Pass, "relay-doubles-its-pauses": properties.Pass, "relay-asks-again-to-lead": properties.Pass,
@@ -35,7 +33,7 @@ func TestSharedStartsKeepTheVerdictOfAQuickRun(t *testing.T) {
 			}
 			r := prepareRun(t, borrowSession(t), b.Target)
 			r.Options.Quick, r.Options.StopAtFirst = true, true
-			r.Pool = &sweep.Pool{Jobs: r.Pool.Jobs[:1], HasFixedSize: true, Starts: func() (int, time.Duration) { return 0, time.Minute }}
+			r.Pool = &sweep.Pool{Jobs: r.Pool.Jobs[:1], HasFixedSize: true}
 			result, err := r.Execute(t.Context())
 			wantVerdictOfResult(t, result, err, want)
 			if result.Points.Exercised == 0 {
@@ -45,13 +43,12 @@ func TestSharedStartsKeepTheVerdictOfAQuickRun(t *testing.T) {
 	}
 }
 
-func TestASlowSchemaStepAndTheSetupRunOnce(t *testing.T) {
+func TestASlowSchemaStepRunsOnce(t *testing.T) {
 	turns.Take(t)
 	target, log := withSetup(t, "app-by-http-computes-at-its-start"), filepath.Join(t.TempDir(), "steps")
 	target.Schema.Run = []string{"sh", "-c", `sleep 2; echo schema >>"$0"`, log}
-	target.Setup = append(target.Setup, targets.SetupStep{Request: targets.Request{Run: []string{"sh", "-c", `echo setup >>"$0"`, log}}})
 	wantVerdictOfRun(t, target, harness.Options{Jobs: 2, Orders: 1, Points: `relay.0/broker "publish" #1 before`}, properties.Pass)
-	if steps, err := os.ReadFile(log); strings.Join(strings.Fields(string(steps)), " ") != "schema setup" {
+	if steps, err := os.ReadFile(log); strings.Join(strings.Fields(string(steps)), " ") != "schema" {
 		t.Errorf("these steps ran: %q: %v", steps, err)
 	}
 }
