@@ -85,9 +85,8 @@ type Options struct {
 	// can confirm the loss. Without this option, a trial may exceed the Budget in this way only until the run has
 	// found its first violation. Set this option if you accept some violations as known failures.
 	ProveOverdue bool
-	// Chain is the maximum number of cells that run one after another in one trial, on the same processes. Zero
-	// means 32. With 1, every cell gets a separate trial. A cell that needs empty tables always gets a separate
-	// trial.
+	// Chain is the maximum number of cells that run one after another in one trial. Zero means 32. With 1, every cell
+	// gets a separate trial, and every trial gets new processes.
 	Chain int
 	// Shard selects the part of the cells and random scenarios that this run executes. The zero value selects all
 	// of them.

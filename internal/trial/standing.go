@@ -144,7 +144,7 @@ func (j *Job) joinSystem(ctx context.Context, t *trial) error {
 
 // suspendForNextTrial reports whether the processes may go on running. They are then suspended, so that the ledgers stand still.
 func (t *trial) suspendForNextTrial(ctx context.Context) bool {
-	isDone := t.live != nil || t.hasDrained
+	isDone := t.live != nil || t.isAtRest
 	if !t.keepsSystem || !isDone || t.system.stateSaver.err != nil {
 		return false
 	}

@@ -79,8 +79,8 @@ type trial struct {
 	keepsSystem, isInStandingSystem bool
 	// inherited lists the instances whose processes the trial has taken over.
 	inherited []*target.Instance
-	// hasDrained is true once the last wait has ended with nothing missing.
-	hasDrained bool
+	// isAtRest is true once the last wait has shown what became of each event, and the target has nothing left to do.
+	isAtRest bool
 
 	// trafficOrders are the tokens for the orders that go on while a poison event waits for the alarm.
 	trafficOrders      []string
@@ -229,7 +229,8 @@ func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) 
 	if complete && !t.drain.HasUnfiredFault() {
 		t.drainedSegmentCount++
 	}
-	t.hasDrained = complete && result.Restless+result.Requeued == ""
+	isOver := complete || result.Basis == properties.BasisPendingZero
+	t.isAtRest = isOver && result.Restless+result.Requeued == ""
 	t.recordDrain(result)
 	return complete, t.readAlarmAfterDrain(ctx, complete)
 }

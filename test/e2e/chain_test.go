@@ -97,6 +97,9 @@ func TestABrokenChainKeepsTheCellsThatHadPassed(t *testing.T) {
 		}
 		cells = append(cells, all[i])
 	}
+	if err := r.Pool.Jobs[0].EndSystem(); err != nil { // a chain that fails in a standing system is repeated on a boot
+		t.Fatal(err)
+	}
 	runs := make([]int, 2)
 	injectServerErrors(r, func(s scenario.Scenario, _ int) bool {
 		for i := range runs {

@@ -86,6 +86,9 @@ func (q Question) fastOptions() trial.Options {
 	if p.mayReuseSystem() {
 		o.System, o.NewApp = q.System, q.NewApp
 	}
+	if p == ForNewBug { // only a boot could prove it
+		o.System = o.System.OnBoot()
+	}
 	if o.IsRecheck = o.IsRecheck || q.ExpectsViolation && p.mayShortenWaits(); o.IsRecheck {
 		return o // it is expected to fail, and the other shortcuts can only show a pass
 	}
