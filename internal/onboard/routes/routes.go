@@ -197,7 +197,7 @@ func (f *finder) addJudged(name string, l *lesson, r *route.Route) {
 	if r.Doubt != "" {
 		f.found.Doubts = append(f.found.Doubts, name+" "+r.Doubt)
 	}
-	if l.isUrgent && r.Resend != nil {
+	if l.isUrgent && r.KeyKind().IsSent() {
 		f.found.Doubts = append(f.found.Doubts, name+" is accepted only for seconds after its recording, so its later retries are not tested: allow five minutes in the test")
 	}
 	l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session, Logins: l.logins, IsUrgent: l.isUrgent}

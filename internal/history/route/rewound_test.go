@@ -1,0 +1,42 @@
+package route
+
+import (
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+)
+
+func TestABacklogMustBeClearedBeforeTheRequest(t *testing.T) {
+	const second = time.Second
+	added := commitOf(second, faults.App, rowOf(outboxrow.Insert, "outbox", "e1"))
+	marked := Activity{Commits: []Commit{commitOf(3*second, faults.Relay, rowOf(outboxrow.Update, "outbox", "e1"))}}
+	sent := Activity{Sent: []Message{messageOf(3*second, `{"type":"Placed"}`)}}
+	byMarks := Activity{Commits: []Commit{added, marked.Commits[0]}, Sent: sent.Sent}
+	byCursor := Activity{Commits: []Commit{added}, Sent: sent.Sent}
+	for name, c := range map[string]struct {
+		at                  time.Duration
+		pass, rest, request Activity
+		want                bool
+	}{
+		"a row that was marked before the state": {4 * second, byMarks, Activity{}, Activity{}, true},
+		"a row that the rest has marked":         {2 * second, byMarks, marked, Activity{}, true},
+		"a row that nothing has marked":          {2 * second, byMarks, Activity{}, Activity{}, false},
+		"a row that the request has woken":       {2 * second, byMarks, marked, marked, false},
+		"a cursor that had passed the row":       {4 * second, byCursor, Activity{}, Activity{}, true},
+		"a cursor that the rest has moved":       {2 * second, byCursor, sent, Activity{}, true},
+		"a cursor that is ahead in its memory":   {2 * second, byCursor, Activity{}, Activity{}, false},
+	} {
+		wantEqual(t, name, Background{RestTime: MinRestTime}.BacklogAt(c.at, c.pass, nil).IsClearedBy(c.rest, c.request), c.want)
+	}
+}
+
+func TestARequestThatACacheHasShortenedIsNoRepeat(t *testing.T) {
+	call := Call{AnsweredAt: time.Second}
+	member, loan := rowOf(outboxrow.Insert, "members", "m1"), rowOf(outboxrow.Insert, "loans", "l1")
+	recorded := Activity{Commits: []Commit{commitOf(1, faults.App, member), commitOf(2, faults.App, loan)}}
+	r := &Route{footprint: Background{}.ChangesOf(call, recorded)}
+	wantEqual(t, "the same commits", r.IsRepeatedBy(call, recorded.Commits), true)
+	wantEqual(t, "one commit less", r.IsRepeatedBy(call, recorded.Commits[1:]), false)
+}
