@@ -21,6 +21,13 @@ func (b *Board) NewEntrance(name faults.Link, addr, upstream string, protocol Pr
 	return Entrance{l}, err
 }
 
+// Replace leads the later connections to another kind of server.
+func (e Entrance) Replace(upstream string, protocol Protocol) {
+	e.link.board.mu.Lock()
+	defer e.link.board.mu.Unlock()
+	e.link.upstream, e.link.newCodec = upstream, protocol
+}
+
 // handedConn holds the two ends of a connection.
 type handedConn struct {
 	client       net.Conn

@@ -13,8 +13,8 @@ type Destination struct {
 	Protocol Protocol
 	// UsualAddr is the host:port at which the program expects the destination. It may be empty.
 	UsualAddr string
-	// HandOver takes a connection, and must close it in the end.
-	HandOver func(client net.Conn)
+	// HandOver takes a connection with the bytes that have been read from it, and must close it in the end.
+	HandOver func(client net.Conn, firstBytes []byte)
 }
 
 // DestinationAddr returns the address that always leads to the element of [Routes.Destinations] with this index.
@@ -24,20 +24,20 @@ func DestinationAddr(index int) string {
 }
 
 // tryDestination hands the connection over if it is meant for a further destination, and reports whether it was.
-func (r *router) tryDestination(a Attempt, client net.Conn) bool {
-	for i, d := range r.routes.Destinations {
+func (r *router) tryDestination(a Attempt, client net.Conn, firstBytes []byte) bool {
+	for i, d := range r.routes().Destinations {
 		if a.Port == portOf(DestinationAddr(i)) || a.isAt(d.UsualAddr) {
-			r.handOver(a, client, d)
+			r.handOver(a, client, firstBytes, d)
 			return true
 		}
 	}
 	return false
 }
 
-func (r *router) handOver(a Attempt, client net.Conn, d Destination) {
+func (r *router) handOver(a Attempt, client net.Conn, firstBytes []byte, d Destination) {
 	a.Protocol, a.LedTo = d.Protocol, d.Name
 	r.record(a)
-	d.HandOver(client)
+	d.HandOver(client, firstBytes)
 }
 
 func (a Attempt) isAt(addr string) bool {

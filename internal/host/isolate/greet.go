@@ -30,10 +30,10 @@ func (r *router) hasSpokenAt(a Attempt) bool {
 
 // mayGreetAt rules out the addresses of servers whose clients speak first. Their pools open connections that stay silent.
 func (r *router) mayGreetAt(a Attempt) bool {
-	if r.routes.isAtApp(a) || r.hasSpokenAt(a) {
+	if r.routes().isAtApp(a) || r.hasSpokenAt(a) {
 		return false
 	}
-	if protocol := r.routes.Greetings.namedAt(a); protocol != ProtocolUnknown {
+	if protocol := r.routes().Greetings.namedAt(a); protocol != ProtocolUnknown {
 		return protocol.greets()
 	}
 	const httpsPort = 443
@@ -47,23 +47,26 @@ func (r *router) tryGreeting(c *arrival) bool {
 	if !r.mayGreetAt(c.Attempt) {
 		return false
 	}
-	_, how := r.routes.Greetings.choose(c.Attempt, r.routes.OfferTLS != nil)
+	_, how := r.routes().Greetings.choose(c.Attempt, r.routes().OfferTLS != nil)
 	if isWaiting, isOpen := r.awaitsGreeting(c, how != guessed); !isWaiting {
 		return !isOpen
 	}
 	const ftpPort, sshPort = 21, 22
-	g, how := r.routes.Greetings.choose(c.Attempt, c.isInTLS)
+	g, how := r.routes().Greetings.choose(c.Attempt, c.isInTLS)
 	if (c.Port == ftpPort || c.Port == sshPort) && how != named {
 		r.connect(c, nil, nil)
 		return true
 	}
-	if c.Protocol = g.protocol; r.routes.DialAll != nil && how == guessed && !IsToStore(c.Attempt) {
+	if c.Protocol = g.protocol; r.routes().DialAll != nil && how == guessed && !IsToStore(c.Attempt) {
 		reset(c.client) // the address may be that of the user's own database, which a test would empty
 		return true
 	}
-	c.LedTo = r.routes.placeOf(c.Attempt)
+	if how == evident && r.trySupply(c, nil) {
+		return true
+	}
+	c.LedTo = r.routes().placeOf(c.Attempt)
 	answers := r.expectAnswer(c, g, how)
-	if how == evident || c.LedTo != "" || r.routes.DialAll != nil {
+	if how == evident || c.LedTo != "" || r.routes().DialAll != nil {
 		r.connect(c, nil, answers)
 	} else {
 		probe(c, g, answers)
@@ -74,7 +77,7 @@ func (r *router) tryGreeting(c *arrival) bool {
 // expectAnswer records an uncertain protocol only when the client has answered its greeting.
 func (r *router) expectAnswer(c *arrival, g greeter, how certainty) *Answers {
 	a, offer := c.Attempt, Attempt{Host: c.Host, Port: c.Port, Offered: g.protocol}
-	if how == evident || r.routes.DialAll != nil {
+	if how == evident || r.routes().DialAll != nil {
 		r.record(a)
 	} else {
 		r.record(offer)

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"slices"
 	"strconv"
+	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/host/backlog"
 	"github.com/outboxtest/outboxtest/internal/host/isolate/inside"
@@ -39,7 +40,7 @@ type Options struct {
 // Namespace is the network of one instance. It is safe for concurrent use.
 type Namespace struct {
 	keeper    *keeper
-	port      int
+	port      atomic.Int64
 	image     *Image
 	router    router
 	stop      context.CancelFunc
@@ -53,7 +54,9 @@ func Open(ctx context.Context, o Options) (*Namespace, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Namespace{keeper: k, port: o.Port, image: o.Image, router: router{routes: o.Routes, findClient: k.findClient}}
+	n := &Namespace{keeper: k, image: o.Image, router: router{findClient: k.findClient}}
+	n.UsePort(o.Port)
+	n.router.current.Store(&o.Routes)
 	n.router.ctx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
 	if err := n.listen(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("listen in a namespace: %w", err), n.Close())
@@ -149,7 +152,21 @@ func Check(ctx context.Context, self SelfCommand) error {
 func (n *Namespace) Launch(cmd *exec.Cmd) error { return n.keeper.launch(cmd) }
 
 // Dial connects to the program's own port, at whichever loopback address the program listens.
-func (n *Namespace) Dial(ctx context.Context) (net.Conn, error) { return n.DialPort(ctx, n.port) }
+func (n *Namespace) Dial(ctx context.Context) (net.Conn, error) {
+	return n.DialPort(ctx, int(n.port.Load()))
+}
+
+// UsePort replaces the port of [Namespace.Dial].
+func (n *Namespace) UsePort(port int) { n.port.Store(int64(port)) }
+
+// ChangeRoutes holds for the later connections. The function gets a copy, whose slices it may only append to.
+func (n *Namespace) ChangeRoutes(change func(*Routes)) {
+	n.router.mu.Lock()
+	defer n.router.mu.Unlock()
+	next := *n.router.routes()
+	change(&next)
+	n.router.current.Store(&next)
+}
 
 // DialPort is like [Namespace.Dial], for any port in the namespace.
 func (n *Namespace) DialPort(ctx context.Context, port int) (net.Conn, error) {
@@ -167,7 +184,7 @@ func (n *Namespace) DialPort(ctx context.Context, port int) (net.Conn, error) {
 
 // DialLike connects to the server that a program of the namespace would reach with such an attempt.
 func (n *Namespace) DialLike(ctx context.Context, a Attempt) (net.Conn, error) {
-	routes, local := n.router.routes, Attempt{Host: "localhost", Port: a.Port}
+	routes, local := n.router.routes(), Attempt{Host: "localhost", Port: a.Port}
 	isTaken := routes.greeterAt(local) != ProtocolUnknown || routes.isAtService(local)
 	if a.IsToDatabase() {
 		a.Port = portOf(DatabaseAddr)

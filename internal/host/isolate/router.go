@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/host/backlog"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
@@ -49,6 +50,8 @@ type Routes struct {
 	DialAll func(context.Context, Attempt) (net.Conn, error)
 	// OfferTLS is nil unless TLS ends here. What is inside then decides where a connection leads.
 	OfferTLS func(client *net.TCPConn, host string) TLSClient
+	// Supply may be nil. A connection that would be refused waits for it, and it may give that one a route with [Namespace.ChangeRoutes].
+	Supply func(context.Context, Attempt)
 }
 
 func (r Routes) isAtApp(a Attempt) bool {
@@ -57,7 +60,7 @@ func (r Routes) isAtApp(a Attempt) bool {
 
 // router leads each connection of a namespace to its place, and remembers the attempts.
 type router struct {
-	routes  Routes
+	current atomic.Pointer[Routes]
 	names   nameServer
 	backlog backlog.Tracker
 	// findClient takes the two ports of a connection in the namespace.
@@ -71,6 +74,8 @@ type router struct {
 	mu       sync.Mutex
 	attempts []Attempt
 }
+
+func (r *router) routes() *Routes { return r.current.Load() }
 
 // serve calls handle for each client of a watched listener, until that is closed.
 func (r *router) serve(listener net.Listener, handle func(net.Conn, *backlog.Task)) {
@@ -92,17 +97,17 @@ func (r *router) route(socket *net.TCPConn, dialed netip.AddrPort, task *backlog
 	keepOpen := context.AfterFunc(r.ctx, func() { _ = socket.Close() })
 	defer keepOpen()
 	c := &arrival{Attempt: Attempt{Host: r.names.hostOf(dialed.Addr()), Port: int(dialed.Port())}, socket: socket, client: socket, task: task}
-	if r.routes.OfferTLS != nil {
-		c.client = r.routes.OfferTLS(socket, c.Host)
+	if r.routes().OfferTLS != nil {
+		c.client = r.routes().OfferTLS(socket, c.Host)
 	}
-	if !r.shakeHandsBeforeGreeting(c) || r.tryDestination(c.Attempt, c.client) || r.tryService(c.Attempt, c.client, task) {
+	if !r.shakeHandsBeforeGreeting(c) || r.tryAddress(c, nil) {
 		return
 	}
 	var firstBytes []byte
 	if protocol, isKnown := r.protocolByAddress(c.Attempt); isKnown {
 		c.Protocol = protocol
 	} else {
-		if !r.routes.mayOnlyCheckPort(c.Attempt) { // a client that never speaks is listed too
+		if !r.routes().mayOnlyCheckPort(c.Attempt) { // a client that never speaks is listed too
 			r.record(c.Attempt)
 		}
 		if r.tryGreeting(c) {
@@ -114,9 +119,27 @@ func (r *router) route(socket *net.TCPConn, dialed netip.AddrPort, task *backlog
 		}
 		r.kindByAddr.Store(c.Addr(), addrKind{})
 	}
-	c.LedTo = r.routes.placeOf(c.Attempt)
+	if r.trySupply(c, firstBytes) {
+		return
+	}
+	c.LedTo = r.routes().placeOf(c.Attempt)
 	r.record(c.Attempt) // first, because the program may exit as soon as it is refused
 	r.connect(c, firstBytes, nil)
+}
+
+// tryAddress takes the connection if its address is that of a destination or a side service, and reports whether it was.
+func (r *router) tryAddress(c *arrival, firstBytes []byte) bool {
+	return r.tryDestination(c.Attempt, c.client, firstBytes) || r.tryService(c.Attempt, c.client, firstBytes, c.task)
+}
+
+// trySupply is [router.tryAddress] after [Routes.Supply] has had its turn, which may also have replaced the broker.
+func (r *router) trySupply(c *arrival, firstBytes []byte) bool {
+	routes := r.routes()
+	if routes.Supply == nil || routes.placeOf(c.Attempt) != "" {
+		return false
+	}
+	routes.Supply(r.ctx, c.Attempt)
+	return r.tryAddress(c, firstBytes)
 }
 
 // mayOnlyCheckPort reports whether a client that sends nothing has found out that the app or one of the trial's servers is up.
@@ -148,15 +171,15 @@ func (r Routes) placeOf(a Attempt) string {
 
 func (r *router) connect(c *arrival, firstBytes []byte, answers *Answers) {
 	switch {
-	case r.routes.DialAll != nil:
-		r.forward(c.client, firstBytes, func(ctx context.Context) (net.Conn, error) { return r.routes.DialAll(ctx, c.Attempt) })
+	case r.routes().DialAll != nil:
+		r.forward(c.client, firstBytes, func(ctx context.Context) (net.Conn, error) { return r.routes().DialAll(ctx, c.Attempt) })
 	case c.LedTo == "":
 		reset(c.client)
 	case c.LedTo == LedToApp:
 		c.task.End()
-		r.forward(c.client, firstBytes, r.routes.DialApp)
+		r.forward(c.client, firstBytes, r.routes().DialApp)
 	default:
-		r.routes.HandOver(c.Attempt, c.client, firstBytes, answers)
+		r.routes().HandOver(c.Attempt, c.client, firstBytes, answers)
 	}
 }
 
@@ -171,18 +194,18 @@ func portOf(addr string) int {
 func (r *router) protocolByAddress(a Attempt) (Protocol, bool) {
 	switch a.Port {
 	case portOf(DatabaseAddr):
-		return r.routes.Database, true
+		return r.routes().Database, true
 	case portOf(BrokerAddr):
-		return r.routes.Broker, true
+		return r.routes().Broker, true
 	}
 	if kind, _ := r.kindAt(a); kind.greeting != ProtocolUnknown {
 		return kind.greeting, true
 	}
 	// The proxy gets it before the handshake, which an outage must break.
-	if r.routes.OfferTLS != nil && !r.routes.Broker.greets() && r.hasLedToBroker(a) {
-		return r.routes.Broker, true
+	if r.routes().OfferTLS != nil && !r.routes().Broker.greets() && r.hasLedToBroker(a) {
+		return r.routes().Broker, true
 	}
-	return r.routes.protocolAtDefaultPort(a)
+	return r.routes().protocolAtDefaultPort(a)
 }
 
 // protocolAtDefaultPort knows the ports that belong to MySQL, NATS and mail alone. Their clients need not be watched.

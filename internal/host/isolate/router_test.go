@@ -36,7 +36,8 @@ func attemptsAfter(t *testing.T, routes Routes, port int, sent string) []Attempt
 	defer socket.Close()
 	routes.DialApp = func(context.Context) (net.Conn, error) { return nil, net.ErrClosed }
 	routes.HandOver = func(Attempt, net.Conn, []byte, *Answers) {}
-	r := &router{ctx: t.Context(), routes: routes, findClient: findNoClient}
+	r := &router{ctx: t.Context(), findClient: findNoClient}
+	r.current.Store(&routes)
 	r.route(socket.(*net.TCPConn), netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(port)), r.backlog.Begin())
 	return r.attemptsSoFar()
 }

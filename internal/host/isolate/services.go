@@ -10,24 +10,24 @@ import (
 )
 
 // tryService takes the connection if it is meant for a side service, and reports whether it was.
-func (r *router) tryService(a Attempt, client stream, task *backlog.Task) bool {
-	i := slices.IndexFunc(r.routes.Services, func(s Service) bool { return slices.Contains(s.Hosts, a.Host) })
+func (r *router) tryService(a Attempt, client stream, firstBytes []byte, task *backlog.Task) bool {
+	i := slices.IndexFunc(r.routes().Services, func(s Service) bool { return slices.Contains(s.Hosts, a.Host) })
 	if i < 0 {
-		i = slices.IndexFunc(r.routes.Services, func(s Service) bool { return s.replaces(a.Port) })
+		i = slices.IndexFunc(r.routes().Services, func(s Service) bool { return s.replaces(a.Port) })
 	}
 	if i < 0 {
 		return false
 	}
-	switch service := r.routes.Services[i]; {
+	switch service := r.routes().Services[i]; {
 	case service.ProxyAddr == "", !service.replaces(a.Port):
 		task.End()
-		r.forwardToService(a, client, service)
+		r.forwardToService(a, client, firstBytes, service)
 	case service.ProxyAddr == BrokerAddr:
-		a.Protocol, a.LedTo = r.routes.Broker, LedToBroker
+		a.Protocol, a.LedTo = r.routes().Broker, LedToBroker
 		r.record(a)
-		r.routes.HandOver(a, client, nil, nil)
+		r.routes().HandOver(a, client, firstBytes, nil)
 	default:
-		r.handOver(a, client, r.routes.Destinations[portOf(service.ProxyAddr)-portOf(DestinationAddr(0))])
+		r.handOver(a, client, firstBytes, r.routes().Destinations[portOf(service.ProxyAddr)-portOf(DestinationAddr(0))])
 	}
 	return true
 }
@@ -48,11 +48,11 @@ func (s Service) dial(ctx context.Context, dialedPort int) (net.Conn, error) {
 
 // forwardToService records the protocol only for an HTTP request that writes. A service that gets only lookups, or a stream that
 // begins with a GET, is owed nothing.
-func (r *router) forwardToService(a Attempt, client stream, service Service) {
+func (r *router) forwardToService(a Attempt, client stream, firstBytes []byte, service Service) {
 	a.LedTo = service.Name
 	r.record(a)
 	a.Protocol = ProtocolHTTP
-	r.forward(&writeSpotter{stream: client, onWrite: func() { r.record(a) }}, nil, func(ctx context.Context) (net.Conn, error) {
+	r.forward(&writeSpotter{stream: client, onWrite: func() { r.record(a) }}, firstBytes, func(ctx context.Context) (net.Conn, error) {
 		return service.dial(ctx, a.Port)
 	})
 }

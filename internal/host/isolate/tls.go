@@ -36,12 +36,12 @@ func (r *router) shakeHands(c *arrival) bool {
 // shakeHandsBeforeGreeting is for an address that is known to lead to a server that speaks first. Its client may begin with
 // a handshake, which the greeting has to follow. The result is false if the connection has ended.
 func (r *router) shakeHandsBeforeGreeting(c *arrival) bool {
-	if r.routes.OfferTLS == nil || r.routes.isAtApp(c.Attempt) {
+	if r.routes().OfferTLS == nil || r.routes().isAtApp(c.Attempt) {
 		return true
 	}
 	kind, isKnown := r.kindAt(c.Attempt)
-	protocol := r.routes.greeterAt(c.Attempt)
-	isToServiceInTLS := usesTLSPort(c.Attempt) && r.routes.isAtService(c.Attempt)
+	protocol := r.routes().greeterAt(c.Attempt)
+	isToServiceInTLS := usesTLSPort(c.Attempt) && r.routes().isAtService(c.Attempt)
 	if mayGreet := protocol != ProtocolUnknown || isToServiceInTLS; !kind.isInTLS && (isKnown || !mayGreet) {
 		return true
 	}

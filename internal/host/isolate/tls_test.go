@@ -43,9 +43,10 @@ func TestAClientThatIsOfferedTLSIsWorkOnlyWhileItWaitsForTheRouter(t *testing.T)
 		}
 		r, hadWork := &router{ctx: t.Context(), findClient: findNoClient}, !isKnownByAddress
 		look := func() { hadWork = r.backlog.HasWork() }
-		r.routes.OfferTLS = func(client *net.TCPConn, _ string) TLSClient { return watchedTLSClient{client, look} }
+		r.current.Store(&Routes{})
+		r.routes().OfferTLS = func(client *net.TCPConn, _ string) TLSClient { return watchedTLSClient{client, look} }
 		if isKnownByAddress {
-			r.routes.Destinations = []Destination{{UsualAddr: socket.LocalAddr().String(), HandOver: func(net.Conn) { look() }}}
+			r.routes().Destinations = []Destination{{UsualAddr: socket.LocalAddr().String(), HandOver: func(net.Conn, []byte) { look() }}}
 		}
 		r.route(socket.(*net.TCPConn), localAddrOf(socket.(*net.TCPConn)), r.backlog.Begin())
 		_, _ = socket.Close(), client.Close()

@@ -108,7 +108,9 @@ type Stack struct {
 	dir                string
 	startedBrokerCount int // brokers started so far; used in the names of their folders
 	// destinations holds the servers that UseDestination has started, by name and kind.
-	destinations map[string]broker.Broker
+	// The proxies may add one while a trial runs, so destinationsMu guards the map.
+	destinations   map[string]broker.Broker
+	destinationsMu sync.Mutex
 	// targetSettings are the settings that UseDatabase has added to those of the options.
 	targetSettings map[string]string
 	cancelCleanup  func() // tells the guard process that dir is gone
@@ -216,6 +218,9 @@ func (s *Stack) UseBroker(ctx context.Context, kind string) error {
 		}
 	}
 	s.options.BrokerKind = kind
+	if s.Broker = s.takeNextBroker(kind); s.Broker != nil {
+		return nil
+	}
 	var err error
 	s.Broker, err = startBroker(ctx, s)
 	return err

@@ -29,6 +29,7 @@ type Destination struct {
 	Callers []string
 
 	getsEvents bool
+	usualAddr  string
 	// alone is a launcher for which this destination is the broker. It provides the layout and the codec, and starts nothing.
 	alone *Launcher
 }
@@ -40,21 +41,26 @@ func (d *Destination) Kind() brokers.Kind { return d.alone.Stack.Broker.Descript
 func (l *Launcher) startDestinations(ctx context.Context) error {
 	l.Destinations = nil
 	for _, name := range manifest.DestinationNames(l.Target.Manifest) {
-		alone := manifest.AtDestination(l.Target, name)
-		reader, err := payload.NewEventReader(ctx, alone.EventWithAbsolutePaths())
-		if err != nil {
-			return &TargetError{Stage: StageManifest, What: fmt.Sprintf("%s: %v", faults.DestinationNamed(name), err)}
-		}
-		running, err := l.Stack.UseDestination(ctx, name, brokers.Kind(alone.Broker.Kind))
+		d, err := l.startDestination(ctx, l.Target, name)
 		if err != nil {
 			return err
 		}
-		l.Destinations = append(l.Destinations, &Destination{
-			Server: faults.DestinationNamed(name), EventReader: reader, alone: &Launcher{Target: alone, Stack: &stack.Stack{Broker: running}},
-			Callers: manifest.CallersOf(l.Target.Manifest, name), getsEvents: manifest.GetsEvents(l.Target.Manifest, name),
-		})
+		l.Destinations = append(l.Destinations, d)
 	}
 	return nil
+}
+
+func (l *Launcher) startDestination(ctx context.Context, t targets.Target, name string) (*Destination, error) {
+	alone := manifest.AtDestination(t, name)
+	reader, err := payload.NewEventReader(ctx, alone.EventWithAbsolutePaths())
+	if err != nil {
+		return nil, &TargetError{Stage: StageManifest, What: fmt.Sprintf("%s: %v", faults.DestinationNamed(name), err)}
+	}
+	running, err := l.Stack.UseDestination(ctx, name, brokers.Kind(alone.Broker.Kind))
+	return &Destination{
+		Server: faults.DestinationNamed(name), EventReader: reader, alone: &Launcher{Target: alone, Stack: &stack.Stack{Broker: running}},
+		Callers: manifest.CallersOf(t.Manifest, name), getsEvents: manifest.GetsEvents(t.Manifest, name), usualAddr: t.Destinations[name].Address,
+	}, err
 }
 
 // For returns a launcher for a target that has the same processes and servers, and owes its destinations something else.
@@ -76,9 +82,9 @@ func (l *Launcher) TestedDestinations() []*Destination {
 
 // LeadsToStub reports whether the link leads to a further destination to which its process owes nothing.
 func (l *Launcher) LeadsToStub(link faults.Link) bool {
-	return slices.ContainsFunc(l.Destinations, func(d *Destination) bool {
+	return link.Server.DestinationName() != "" && !slices.ContainsFunc(l.Destinations, func(d *Destination) bool {
 		owesEvents := d.getsEvents && !link.Is(faults.Consumer)
-		return d.Server == link.Server && !owesEvents && !slices.Contains(d.Callers, link.Role)
+		return d.Server == link.Server && (owesEvents || slices.Contains(d.Callers, link.Role))
 	})
 }
 
@@ -143,11 +149,10 @@ func (d *Destination) addProxy(board *wire.Board, in *Instance) (string, error) 
 func (s *isolation) addDestination(board *wire.Board, link faults.Link, d *Destination) (string, error) {
 	addr := isolate.DestinationAddr(len(s.destinations))
 	entrance, err := board.NewEntrance(link, addr, d.alone.Stack.Broker.Addr(), d.alone.brokerCodec())
-	a := d.Stream.Address(addr)
-	replaceLogin := brokerLogin(d.Kind(), manifest.BrokerAddress{URL: a.URL, User: a.User, Password: a.Password})
+	replaceLogin := d.login(addr)
 	s.destinations = append(s.destinations, isolate.Destination{
-		Name: string(d.Server), Protocol: isolate.Protocol(d.Kind()), UsualAddr: s.launcher.Target.Destinations[d.Server.DestinationName()].Address,
-		HandOver: func(client net.Conn) { entrance.Admit(client, nil, replaceLogin) },
+		Name: string(d.Server), Protocol: isolate.Protocol(d.Kind()), UsualAddr: d.usualAddr,
+		HandOver: func(client net.Conn, firstBytes []byte) { entrance.Admit(client, firstBytes, replaceLogin) },
 	})
 	return addr, err
 }

@@ -80,6 +80,7 @@ type Group struct {
 	appForwarders       forwarders
 	instances           []*Instance // in the order in which they start
 	watcherGoroutines   sync.WaitGroup
+	late                lateServers
 }
 
 // NewGroup returns a group without instances, for a target with the given app. The context must last for the
@@ -278,7 +279,7 @@ func (g *Group) Release() error {
 			containers = append(containers, in.container)
 		}
 	}
-	errs = append(errs, removeContainers(containers))
+	errs = append(errs, removeContainers(containers), g.late.release(context.WithoutCancel(g.ctx)))
 	if !g.hasBorrowedServices {
 		errs = append(errs, g.services.stop(), g.switchboard.Close())
 	}
@@ -293,11 +294,9 @@ func (g *Group) LocalPIDs() (own []int) {
 	for _, in := range g.instances {
 		own = append(own, in.LocalPIDs()...)
 	}
-	if g.services != nil {
-		for _, s := range g.services.list {
-			if local, ok := s.process.(*proc.Process); ok && !s.isOneShot() {
-				own = append(own, local.Pid())
-			}
+	for _, s := range g.allServices() {
+		if local, ok := s.process.(*proc.Process); ok && !s.isOneShot() {
+			own = append(own, local.Pid())
 		}
 	}
 	return own

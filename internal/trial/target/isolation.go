@@ -115,12 +115,7 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 		if at.LedTo == isolate.LedToDatabase {
 			entrance, logIn = s.entrances[faults.Postgres], func(server net.Conn) io.ReadWriteCloser { return toDatabase(at, server) }
 		}
-		entrance.Admit(client, firstBytes, func(server net.Conn) io.ReadWriteCloser {
-			if logIn == nil {
-				return answers.Follow(server)
-			}
-			return answers.Follow(logIn(server))
-		})
+		entrance.Admit(client, firstBytes, followed(logIn, answers))
 	}
 	routes.Destinations, routes.OfferTLS = s.destinations, s.tlsOffer()
 	if s.dialApp != nil {
@@ -146,6 +141,16 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 	}
 	s.board.WatchBacklog(s.namespace.Backlog())
 	return nil
+}
+
+// followed shows the client's bytes to the answers before logIn gets them. Both may be nil.
+func followed(logIn func(net.Conn) io.ReadWriteCloser, answers *isolate.Answers) func(net.Conn) io.ReadWriteCloser {
+	return func(server net.Conn) io.ReadWriteCloser {
+		if logIn == nil {
+			return answers.Follow(server)
+		}
+		return answers.Follow(logIn(server))
+	}
 }
 
 func (s *isolation) openNamespace(ctx context.Context, routes isolate.Routes, spec *proc.Spec) error {

@@ -3,7 +3,9 @@ package target
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 
 	"github.com/gomodule/redigo/redis"
 
@@ -41,7 +43,7 @@ return found`
 
 // ownRedisServers leaves out a server that may be somebody else's, or that wants a password. The names are the same in each job.
 func (l *Launcher) ownRedisServers(ctx context.Context, g *Group) (list []redisServer) {
-	for _, s := range g.services.services() {
+	for _, s := range g.allServices() {
 		if s.isRedis() && s.isRedisItself(ctx) {
 			list = append(list, redisServer{name: manifest.ServiceKey(s.name), addr: s.addr, databaseCount: math.MaxInt32})
 		}
@@ -52,7 +54,7 @@ func (l *Launcher) ownRedisServers(ctx context.Context, g *Group) (list []redisS
 		}
 	}
 	add(faults.Broker, l.Stack.Broker)
-	for _, d := range l.Destinations {
+	for _, d := range slices.Concat(l.Destinations, g.LateDestinations()) {
 		add(d.Server, d.alone.Stack.Broker)
 	}
 	return list
@@ -136,4 +138,14 @@ func (r redisServer) restoreKeys(ctx context.Context, wanted []savedKey) error {
 	}
 	_, err = callRedis(ctx, r.addr, "EVAL", args...)
 	return err
+}
+
+// WithMoved returns the keys for a target in which the named servers hold those of an earlier one.
+func (s SavedKeys) WithMoved(oldNameByNew map[string]string) SavedKeys {
+	moved := SavedKeys{map[string][]savedKey{}}
+	maps.Copy(moved.byServer, s.byServer)
+	for name, old := range oldNameByNew {
+		moved.byServer[name] = s.byServer[old]
+	}
+	return moved
 }
