@@ -26,12 +26,16 @@ type Background struct {
 	Changes map[Change]bool
 	// RestTime is how long the service must do nothing before a request has had all its outputs.
 	RestTime time.Duration
+	// ShortRestTime is enough on a clock that cannot skip, once [Background.HasAllWorkOf] is true. It is 0 if the pass lacks the evidence.
+	ShortRestTime time.Duration
 	// IsAlwaysBusy means that some process never sleeps.
 	IsAlwaysBusy bool
 	// MachineNames stay out of what is learned.
 	MachineNames footprint.MachineNames
 	// isOfRequests has each type of message. It is false for those that idle time brings.
 	isOfRequests map[string]bool
+	// dueByFootprint has the kinds of step that have followed from the requests with each footprint.
+	dueByFootprint map[string][]string
 }
 
 // followsRequests is false for a type that the pass has not seen either, because a rare timer may have sent it.
@@ -47,6 +51,8 @@ type Pass struct {
 	Activity
 	Requests []PlayedRequest
 	End      time.Duration
+	// Polls has the times of each kind of exchange in the idle time. It is nil if the clock has skipped, or if some are not seen.
+	Polls map[string][]time.Duration
 }
 
 // PlayedRequest is one request of a pass that has worked.
@@ -80,6 +86,9 @@ func LearnBackground(p Pass) Background {
 		}
 	}
 	b.RestTime = restTimeFor(append(delays, p.delaysInOutbox()...))
+	if p.Polls != nil {
+		b.learnShortRest(p)
+	}
 	return b
 }
 
