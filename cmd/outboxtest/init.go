@@ -19,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/record"
+	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/supply"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
@@ -49,6 +50,7 @@ type initCommand struct {
 	records       bool
 	recordOptions record.Options
 	recorder      *record.Recorder
+	player        *routes.Player // that of the recorder's last start
 
 	// givenWords are the arguments so far, for the command that is to be tried next.
 	givenWords []string

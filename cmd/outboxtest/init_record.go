@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"os/exec"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -14,9 +15,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/onboard/orders"
 	"github.com/outboxtest/outboxtest/internal/onboard/record"
+	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
+	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
 // splitInitArgs separates the folder from the command of --record. Without that flag, -- only ends the flags.
@@ -65,6 +68,10 @@ func (c *initCommand) openRecorder() (err error) {
 	o := c.recordOptions
 	o.AwaitEnter = dialogue.NewTerminal(c.app.stdin, c.app.stderr).AwaitEnter
 	o.ShowOutput = func(line string) { fmt.Fprintln(c.app.stderr, "  "+line) }
+	o.NewPlayer = func(live *trial.Observed, reading sync.Locker) record.Player {
+		c.player = routes.NewPlayer(live, reading)
+		return c.player
+	}
 	c.recorder, err = record.New(c.supplier, o)
 	return c.explainRecordError(err)
 }

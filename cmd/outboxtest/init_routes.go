@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -27,20 +28,53 @@ const recordingSuffix = ".requests.json"
 // findRoutesOfRecording reports whether the recording has a route that can be judged. The draft then has those routes, and no order.
 func (c *initCommand) findRoutesOfRecording(ctx context.Context, s *session.Session, path string) (bool, error) {
 	if !c.records {
-		return c.findRoutes(ctx, s, manifest.Requests{Send: c.recorder.Sent()})
+		return c.findRoutes(ctx, s, manifest.Requests{Send: c.recorder.Sent()}, nil)
 	}
 	if len(c.recordOptions.Command) > 0 {
 		requests, err := c.requestsOfCommand(filepath.Dir(path))
 		if err != nil {
 			return false, err
 		}
-		return c.findRoutes(ctx, s, requests)
+		return c.findRecordedRoutes(ctx, s, requests, path)
 	}
 	file := recordingPathOf(path)
 	if err := c.saveRecording(file); err != nil {
 		return false, exit.BadInput("store the recording: %v", err)
 	}
-	return c.findRoutes(ctx, s, manifest.Requests{File: filepath.Base(file)})
+	return c.findRecordedRoutes(ctx, s, manifest.Requests{File: filepath.Base(file)}, path)
+}
+
+// findRecordedRoutes first writes a manifest without the key routes, unless there is one already, so that an interrupt keeps the work.
+func (c *initCommand) findRecordedRoutes(ctx context.Context, s *session.Session, requests manifest.Requests, path string) (hasRoutes bool, err error) {
+	if _, statErr := os.Stat(path); errors.Is(statErr, fs.ErrNotExist) && c.recorder.HasSeenOutput() {
+		if err := c.saveDraftWith(requests, path); err != nil {
+			return false, err
+		}
+		defer func() {
+			if !hasRoutes && err == nil { // it would not work, and the next attempt would need --force
+				err = os.RemoveAll(path)
+			}
+		}()
+	}
+	recorded := &routes.Recording{Player: c.player, Outcome: c.recorder.Outcome()}
+	if c.service.NeedsOrder() {
+		recorded.WhyOutdated = "the search for an order may have changed the service"
+	}
+	if recorded.WhyOutdated != "" {
+		c.linePrinter.printLabeledLine("again", "The requests are played once more, because %s.", recorded.WhyOutdated)
+		recorded = nil
+	}
+	return c.findRoutes(ctx, s, requests, recorded)
+}
+
+// saveDraftWith leaves the draft without the requests, because it may still get an order in their place.
+func (c *initCommand) saveDraftWith(requests manifest.Requests, path string) error {
+	c.service.TakeRoutes(requests, nil)
+	defer func() { c.service.Draft.Manifest.Requests = nil }()
+	if len(c.service.Finish()) > 0 {
+		return nil
+	}
+	return c.saveDraft(path)
 }
 
 func (c *initCommand) requestsOfCommand(manifestDir string) (manifest.Requests, error) {
@@ -77,14 +111,15 @@ func (c *initCommand) saveRecording(file string) error {
 	return nil
 }
 
-// findRoutes gives the draft the keys requests and routes, if one of the requests has a route that can be judged.
-func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, requests manifest.Requests) (bool, error) {
+// findRoutes gives the draft the keys requests and routes, if one of the requests has a route that can be judged. It plays
+// them unless it gets a recording.
+func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, requests manifest.Requests, recorded *routes.Recording) (bool, error) {
 	target, err := c.service.TargetWith(requests)
 	if err != nil {
 		return false, err
 	}
 	c.linePrinter.printLabeledLine("routes", "sending each kind of request again from the state before it, to see what it owes")
-	found, err := routes.Learn(ctx, s, target, c.app.progressMeter.CallbackForTarget(c.manifestFileName))
+	found, err := routes.Learn(ctx, s, target, recorded, c.app.progressMeter.CallbackForTarget(c.manifestFileName))
 	c.app.progressMeter.ClearStatusLine()
 	if failure, isOfTarget := errors.AsType[*trial.TargetError](err); isOfTarget {
 		c.linePrinter.printLabeledLine("not judged", "%v", failure)
@@ -133,7 +168,7 @@ func (c *initCommand) printRoutes(found sweep.Routes) {
 func findUpdatesOfRoutes(ctx context.Context, s *session.Session, target manifest.Target) ([]watch.Update, error) {
 	listed := target.Routes
 	target.Routes = nil
-	found, err := routes.Learn(ctx, s, target, nil)
+	found, err := routes.Learn(ctx, s, target, nil, nil)
 	merged, hasGrown := routes.Merge(listed, routes.Entries(found))
 	if err != nil || !hasGrown {
 		return nil, err
@@ -161,7 +196,7 @@ func routesAsLists(entries map[string]manifest.Route) map[string]map[string]any 
 func (c *initCommand) completeOrders(ctx context.Context, s *session.Session, found *watch.Findings) error {
 	err := c.askForMissing(ctx, service.Committed, service.EventOrder, service.EventID)
 	if others := found.Operations.Others; err == nil && len(others) > 0 && len(c.service.Finish()) == 0 {
-		_, err = c.findRoutes(ctx, s, manifest.Requests{Send: others})
+		_, err = c.findRoutes(ctx, s, manifest.Requests{Send: others}, nil)
 	}
 	return err
 }

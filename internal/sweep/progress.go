@@ -33,6 +33,8 @@ type Progress struct {
 	Waiting string
 	// Found describes a new violation. It is set in only one report, which comes before the violation is replayed.
 	Found string
+	// Route describes the steps that one kind of request has taken without a fault. It is set in only one report, when the tests have ended.
+	Route string
 }
 
 // These are the names of the phases that are used in more than one file.
@@ -100,6 +102,15 @@ func (m *progressMeter) reportFinding(text string) {
 	p := m.current
 	p.Found = report.PrintableLine(text)
 	m.report(p)
+}
+
+// ReportRoute passes a value of [Progress.Route] to the callback Options.Progress.
+func (r *Run) ReportRoute(text string) {
+	r.progress.mu.Lock()
+	defer r.progress.mu.Unlock()
+	p := r.progress.current
+	p.Route = report.PrintableLine(r.Options.Secrets.Mask(text))
+	r.progress.report(p)
 }
 
 // reportWait tells the user why a trial waits, so that a run that stands still does not look broken.

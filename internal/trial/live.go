@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -13,6 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -31,6 +34,8 @@ type Live struct {
 	trial  *trial
 	onWire func(wire.Observation)
 	use    func(context.Context, *Live) error
+	// nextStream is that of a broker which has replaced the trial's. The recorder gets it under the lock of the proxies.
+	nextStream atomic.Pointer[broker.Stream]
 }
 
 // RunLive prepares a trial in which no process runs yet, calls use, and cleans up. The proxies call onWire under their lock.
@@ -60,9 +65,13 @@ func (l *Live) play(ctx context.Context, t *trial) error {
 
 // observe does nothing in a trial that is not live.
 func (l *Live) observe(o wire.Observation) {
-	if l != nil {
-		l.onWire(o)
+	if l == nil {
+		return
 	}
+	if stream := l.nextStream.Swap(nil); stream != nil {
+		l.trial.recorder.ReportPublishesTo(*stream)
+	}
+	l.onWire(o)
 }
 
 // Start starts the instances of the roles, and waits until they are ready.
@@ -196,4 +205,24 @@ func (l *Live) KillAtNextPublish(moment faults.Moment, rules *manifest.EventRead
 	l.trial.health.TolerateTargetErrors()
 	at := faults.Point{Link: l.Publisher.Instance(0).To(faults.Broker), Label: string(label.Publish), N: 1, Moment: moment}
 	return l.trial.proxyBoard.ScheduleNextSegmentFaults([]faults.Fault{{Do: faults.Kill, At: &at}})
+}
+
+// TakeTablesAsSchema says that the later trials will begin with the tables that the app has created so far, so no state has to bring them.
+func (l *Live) TakeTablesAsSchema(ctx context.Context) error {
+	if saver := &l.trial.system.stateSaver; saver.err == nil {
+		return saver.databases[slices.IndexFunc(l.DB.All(), func(db database.Database) bool { return db.Owner() == "" })].TakeTablesAsTemplate(ctx)
+	}
+	return nil
+}
+
+// WithKeysMoved returns the state for a target in which the named servers take the place of a Redis of the state.
+func (s State) WithKeysMoved(oldNameByNew map[string]string) *State {
+	s.keys = s.keys.WithMoved(oldNameByNew)
+	return &s
+}
+
+// AddServers gives the running processes the servers that next has beyond the trial's target, or beyond that of the last call. The
+// error is [target.ErrNeedsRestart] if only new processes can get them.
+func (l *Live) AddServers(ctx context.Context, next manifest.Target) error {
+	return l.trial.launcher.AddServers(ctx, l.Instances, next, func(stream broker.Stream) { l.nextStream.Store(&stream) })
 }

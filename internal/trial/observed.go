@@ -3,6 +3,7 @@ package trial
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -36,19 +37,33 @@ type Observed struct {
 
 	mu              sync.Mutex
 	sent, delivered []route.Message
+	// polls is nil except during [Observed.WatchPolls].
+	polls map[string][]time.Duration
+}
+
+// Attach is for the caller of [Job.RunLive], who starts the processes itself, and passes all observations to [Observed.Observe].
+func (o *Observed) Attach(l *Live) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.Live, o.sent, o.delivered, o.stuckCountByConsumer = l, nil, nil, map[string]int{}
 }
 
 func (o *Observed) start(ctx context.Context, l *Live) error {
-	o.mu.Lock()
-	o.Live, o.sent, o.delivered, o.stuckCountByConsumer = l, nil, nil, map[string]int{}
-	o.mu.Unlock()
+	o.Attach(l)
 	l.BeginSchedule()
 	return l.Start(ctx, faults.Roles()...)
 }
 
+// Observe takes what the proxies see. They call it under their lock.
+func (o *Observed) Observe(seen wire.Observation) { o.observe(seen) }
+
 func (o *Observed) observe(seen wire.Observation) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if o.polls != nil && seen.Kind == wire.Request {
+		kind := fmt.Sprint(seen.Link, seen.Event.Fingerprint, label.KindOf(seen.Label))
+		o.polls[kind] = append(o.polls[kind], o.Elapsed())
+	}
 	if seen.Event.Message == nil || o.Live == nil || len(o.sent)+len(o.delivered) >= maxObservedMessages {
 		return
 	}
@@ -63,7 +78,7 @@ func (o *Observed) observe(seen wire.Observation) {
 func (o *Observed) messageOf(seen wire.Observation) route.Message {
 	l := o.trial.launcher
 	reader, at := o.trial.ledgers.EventReader, route.Destination{Kind: l.Stack.Broker.Descriptor().Kind}
-	for _, d := range l.Destinations {
+	for _, d := range slices.Concat(l.Destinations, o.Instances.LateDestinations()) {
 		if d.Server == seen.Link.Server {
 			reader, at = d.EventReader, route.Destination{Name: d.Server.DestinationName(), Kind: d.Kind()}
 		}
@@ -83,6 +98,21 @@ func (o *Observed) Activity(ctx context.Context, since time.Duration, withAuthor
 	isNew := func(m route.Message) bool { return m.At >= since }
 	a.Sent, a.Delivered = lists.Keep(o.sent, isNew), lists.Keep(o.delivered, isNew)
 	return a, err
+}
+
+// WatchPolls notes when the service asks its servers for something, until end is called. The result is [route.Pass.Polls].
+func (o *Observed) WatchPolls() (end func() map[string][]time.Duration) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if !o.Instances.HasServices() { // a side service has no proxy
+		o.polls = map[string][]time.Duration{}
+	}
+	return func() (polls map[string][]time.Duration) {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		polls, o.polls = o.polls, nil
+		return polls
+	}
 }
 
 // Calls returns those of [Live.Place].
@@ -185,14 +215,21 @@ func (o *Observed) awaitSilence(ctx context.Context, b route.Background) error {
 		}
 		return o.Elapsed() - o.BusyTime
 	}
+	lacksWork := false // no new look can change that before the next traffic
 	for changedAt, traffic, work := idleTime(), 0, 0; idleTime() < changedAt+b.RestTime && o.Elapsed() < begin+maxRounds*b.RestTime; {
 		if err := o.Pause(ctx, min(b.RestTime/steps, longestStep)); err != nil {
 			return err
 		}
 		if o.TrafficCount() == traffic {
+			if mayRest := b.ShortRestTime > 0 && idleTime() >= changedAt+b.ShortRestTime; mayRest && !lacksWork {
+				if isDone, err := o.hasAllWork(ctx, b); isDone || err != nil {
+					return err
+				}
+				lacksWork = true
+			}
 			continue
 		}
-		traffic = o.TrafficCount()
+		traffic, lacksWork = o.TrafficCount(), false
 		a, err := o.Activity(ctx, begin, false)
 		if err != nil {
 			return err
@@ -202,4 +239,15 @@ func (o *Observed) awaitSilence(ctx context.Context, b route.Background) error {
 		}
 	}
 	return nil
+}
+
+// hasAllWork reports whether all has followed from the last call that the pass has shown for such a request.
+func (o *Observed) hasAllWork(ctx context.Context, b route.Background) (bool, error) {
+	calls := o.Calls()
+	if len(calls) == 0 {
+		return true, nil
+	}
+	last := calls[len(calls)-1]
+	a, err := o.Activity(ctx, last.SentAt, true)
+	return err == nil && b.HasAllWorkOf(last, a), err
 }

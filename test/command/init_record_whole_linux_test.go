@@ -110,7 +110,7 @@ func TestARecordingFromChromiumWorksInAFreshClone(t *testing.T) {
 	replayInFreshClone(t, dir, false) // the browser logs in again
 }
 
-func TestARecordingOnATerminalOutlivesARestart(t *testing.T) {
+func TestARecordingOnATerminalGetsACacheWithoutARestart(t *testing.T) {
 	dir, address := webshop(t)
 	x := onTerminal(t, dir, "init", "--yes", "--no-quick", "--jobs", "1", "--record", "--env", "COUNTS_IN_REDIS=1")
 	x.said.waitFor(t, address)
@@ -133,7 +133,10 @@ func TestARecordingOnATerminalOutlivesARestart(t *testing.T) {
 		t.Errorf("init ended with %d", status)
 	}
 	t.Log(x.said.get())
-	wantPhrases(t, x.said.get(), "spoke to Redis", "The service is back", "outbox.requests.json")
+	wantPhrases(t, x.said.get(), "spoke to Redis", "outbox.requests.json")
+	if strings.Contains(x.said.get(), "The service is back") {
+		t.Error("the service was restarted")
+	}
 	replayInFreshClone(t, dir, true)
 }
 

@@ -34,6 +34,9 @@ type offer struct {
 	seen     *activity
 	app      *target.Instance
 	end      context.CancelCauseFunc
+	player   Player // nil for a list
+	// isSupplyOver needs [Recorder.drafting].
+	isSupplyOver bool
 	// reading guards the connection to the database.
 	reading sync.Mutex
 	// openWrites counts the writes that are not printed yet. Their events wait for that.
@@ -53,9 +56,12 @@ const maxShownRequests = 100
 func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 	ctx, end := context.WithCancelCause(ctx)
 	o := &offer{Watcher: w, recorder: r, seen: r.last.seen, app: w.Live.Instances.Get(faults.App.Instance(0)), end: end}
+	r.last.observed.Attach(w.Live)
+	w.Live.Instances.OnRefusal(o.supplyWhileWaiting)
 	var waiting sync.WaitGroup
 	defer func() {
 		end(nil)
+		o.endSupply()
 		waiting.Wait()
 		o.withDatabase(ctx, nil) // a request may still be reading
 		o.noteProcesses()
@@ -99,7 +105,15 @@ func (o *offer) noteProcesses() {
 
 func (o *offer) startAll(ctx context.Context) error {
 	r := o.recorder
-	if err := o.StartRoles(ctx, o.startWorkers); err != nil {
+	startOthers := func(ctx context.Context) error {
+		if o.Found.HasCreatedTables && o.KeepsSchema && len(o.Target.Schema.Run) == 0 { // the draft will say by app
+			if err := o.Live.TakeTablesAsSchema(ctx); err != nil {
+				return err
+			}
+		}
+		return o.startWorkers(ctx)
+	}
+	if err := o.StartRoles(ctx, startOthers); err != nil {
 		return err
 	}
 	o.noteProcesses()
@@ -133,14 +147,20 @@ func (o *offer) playList(ctx context.Context) error {
 // open invites the clients, unless the service is already seen to lack something.
 func (o *offer) open(ctx context.Context) error {
 	r := o.recorder
-	if err := r.listen(cmp.Or(o.Target.App.Port, r.AppPort(), hints.LocalPort(r.options.Command), hints.UsualPort(o.Target.App.Start), service.UsualPort)); err != nil {
+	r.drafting.Lock()
+	err := r.listen(cmp.Or(o.Target.App.Port, r.AppPort(), hints.LocalPort(r.options.Command), hints.UsualPort(o.Target.App.Start), service.UsualPort))
+	if r.drafting.Unlock(); err != nil {
 		return err
 	}
 	if o.awaitRestart(ctx); len(r.options.Command) > 0 { // the command may read .env too
 		o.FinishDotenvReaders()
 	}
-	o.hasRequests = true
-	for _, x := range r.proxy.Attach(ctx, o) {
+	o.hasRequests, o.player = true, r.options.NewPlayer(r.last.observed, &o.reading)
+	if r.offerCount > 0 && r.proxy.HasCommandUsedStore() {
+		r.last.lostByRestart = "what the command has stored by itself was lost when the service restarted"
+	}
+	for _, x := range r.proxy.Attach(ctx, o, o.player.Watch) {
+		r.last.lostByRestart = "a request had another answer after the service had restarted"
 		r.tell("record", "%s. It had another answer before the restart, so you may have to repeat it.", describeExchange(x))
 	}
 	if ctx.Err() != nil {
@@ -159,7 +179,17 @@ func (o *offer) finish(ctx context.Context) error {
 }
 
 func (o *offer) watchLateWork(ctx context.Context) error {
-	if err := o.awaitLateWork(ctx); err != nil {
+	begin := time.Now()
+	if o.showEvents(); o.player != nil {
+		show := func(line string) {
+			o.showEvents()
+			o.recorder.tell("steps", "%s", line)
+		}
+		if err := o.player.Finish(ctx, show); err != nil {
+			return cmp.Or(context.Cause(ctx), err)
+		}
+	}
+	if err := o.awaitLateWork(ctx, begin); err != nil {
 		return err
 	}
 	o.awaitRestart(ctx)
@@ -182,6 +212,7 @@ func (o *offer) explainUnusable() error {
 		return Error{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port; only HTTP/1 is recorded, so give a gRPC call as --request 'grpcurl ...'", r.proxy.Port)}
 	}
 	if i := slices.IndexFunc(exchanges, hasFailed); i >= 0 {
+		o.endSupply()
 		if advice := r.AdviceOnStub(o.Live.Instances.Attempts(), manifest.RoleApp); advice != "" {
 			unusable = errors.New("no write of the service has worked: " + advice)
 		}
@@ -214,8 +245,12 @@ func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
 		defer o.openWrites.Add(-1)
 	}
 	x.AddSecretsTo(o.recorder.Secrets)
-	begin, writeCount := o.Live.Elapsed(), o.seen.of(manifest.RoleApp).writeCount
-	send()
+	var begin time.Duration
+	var writeCount int
+	o.player.Watch(ctx, x, func() {
+		begin, writeCount = o.Live.Elapsed(), o.seen.of(manifest.RoleApp).writeCount
+		send()
+	})
 	if x.HasRows = o.seen.of(manifest.RoleApp).writeCount > writeCount; hasFailed(*x) {
 		_ = wait.Sleep(ctx, 3*watch.PollInterval) // a refused connection or the app's exit may be noticed after the answer
 	}

@@ -43,6 +43,8 @@ func (r *Recorder) supplyReceivers(attempts []isolate.Attempt) (reasons []string
 
 // mayLackSTARTTLS reports whether a mail server without TLS was dialed, and has got no mail.
 func (r *Recorder) mayLackSTARTTLS(seen *activity) bool {
+	r.drafting.Lock()
+	defer r.drafting.Unlock()
 	m := r.Draft.Manifest
 	kindByServer := map[faults.Server]string{faults.Broker: m.Broker.Kind}
 	for name, d := range m.Destinations {
@@ -100,6 +102,7 @@ func (r *Recorder) chooseFirstDestination(attempts []isolate.Attempt, seen *acti
 	delete(r.Draft.Notes, "broker")
 	r.SetKind(brokers.Kind(receiver.Kind), fmt.Sprintf("The service spoke to %s at %s.", brokers.Of(receiver.Kind).DisplayName, supply.DescribeReceiver(receiver)))
 	m.Broker = receiver.Broker
+	r.outcome.noteServer(string(faults.DestinationNamed(name)), string(faults.Broker))
 }
 
 // mostUsedReceiver returns "" if no further destination has got a message.
@@ -130,13 +133,14 @@ func (r *Recorder) moveBrokerAside(attempts []isolate.Attempt) bool {
 	uses := slices.DeleteFunc(slices.Clone(attempts), func(a isolate.Attempt) bool { return a.LedTo != isolate.LedToBroker })
 	switch m := &r.Draft.Manifest; {
 	case len(uses) == 0:
-	case service.BrokerPattern.MatchString(string((&draft.Draft{Manifest: *m}).Render(""))): // that variable would lead to the receiver
+	case r.hasBrokerVariables(): // that variable would lead to the receiver
 		return false
 	case r.Destination().MayBeCache && r.SideServiceCommand(uses[0]) != nil:
 		for _, a := range uses {
 			if !slices.ContainsFunc(r.Caches, func(known isolate.Attempt) bool { return known.Port == a.Port }) {
 				r.Caches = append(r.Caches, a)
 			}
+			r.outcome.noteServer(string(faults.Broker), manifest.ServiceKey(supply.SideServiceName(a)))
 		}
 	case slices.ContainsFunc(uses, func(a isolate.Attempt) bool { return a.Addr() != uses[0].Addr() }): // a destination has one address
 		return false
@@ -144,6 +148,7 @@ func (r *Recorder) moveBrokerAside(attempts []isolate.Attempt) bool {
 		key := r.PutDestination(uses[0])
 		m.Destinations[faults.Server(key).DestinationName()] = manifest.Destination{Broker: m.Broker, Address: uses[0].Addr()}
 		r.Draft.Note(key, "The service connected to this broker, and sent it no message.")
+		r.outcome.noteServer(string(faults.Broker), string(key))
 	}
 	return true
 }

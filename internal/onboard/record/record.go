@@ -25,6 +25,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
 // Options say who sends the requests of a recording, and where.
@@ -36,6 +38,8 @@ type Options struct {
 	ShowOutput func(line string)
 	// AwaitEnter is used if there is no command. It returns an error when the input or the context has ended.
 	AwaitEnter func(context.Context) error
+	// NewPlayer is not used for a list.
+	NewPlayer PlayerMaker
 }
 
 // Error is a reason for which nothing could be recorded, and which the user can remove.
@@ -44,9 +48,6 @@ type Error struct{ error }
 // Recorder takes the requests of a service from its owner, or sends those of a list. One recording lasts through several starts of the service.
 type Recorder struct {
 	*supply.Supplier
-	// HasCommandFailed means that the command has ended with an error, so that requests may be missing.
-	HasCommandFailed bool
-
 	options Options
 	session *session.Session
 	proxy   *capture.Proxy
@@ -57,6 +58,8 @@ type Recorder struct {
 	// passesFailures lets the clients see a failed request, because an earlier one has shown nothing that init could supply.
 	passesFailures bool
 	printing       sync.Mutex
+	// drafting guards the draft while the service runs, because a connection may add a server to it.
+	drafting sync.Mutex
 	// hasEnded means that no client sends any more. A later start only gets the recorded requests.
 	hasEnded       atomic.Bool
 	commandRepeats int
@@ -66,6 +69,7 @@ type Recorder struct {
 	exchanges   []har.Exchange
 	offeredPort int
 	found       *watch.Findings
+	outcome     Outcome
 }
 
 // offerEnd says what has ended one start during a recording.
@@ -74,6 +78,13 @@ type offerEnd struct {
 	// unusable says why the requests of a recording that has ended are of no use.
 	unusable error
 	seen     *activity
+	observed *trial.Observed
+	// lostByRestart says what this start lacks of an earlier one, although it has got the same requests.
+	lostByRestart string
+	callsConsumer bool
+	// These need [Recorder.drafting]. whyRestart is what the draft has got, and the running processes could not. slowServer has let
+	// a connection wait.
+	whyRestart, slowServer string
 }
 
 // New takes the service's port at once, if the folder names it. Call it after [service.Service.Propose], and close the result.
@@ -124,9 +135,12 @@ func (r *Recorder) Sent() []manifest.Request {
 	return r.found.Sent.Requests()
 }
 
+// HasSeenOutput reports whether the last start has sent any message.
+func (r *Recorder) HasSeenOutput() bool { return r.last.seen.sentInAll() > 0 }
+
 // FailureWithoutRoute says what to do if no route of the requests can be judged.
 func (r *Recorder) FailureWithoutRoute() *diagnosis.Failure {
-	if r.last.seen.sentInAll() > 0 {
+	if r.HasSeenOutput() {
 		return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has an output that can be judged",
 			Fix: "remove the reasons above, or give a request that places an order with --request"}
 	}
@@ -159,9 +173,8 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Fin
 	r.found, err = r.record(ctx, r.starterOn(s))
 	r.KeepPresumed()
 	r.UntriedRelays = r.untriedRelays
-	if failure := r.commandFailure(); failure != "" {
-		r.tell("record", "%s. Only the requests that have worked count.", failure)
-		r.HasCommandFailed = true
+	if r.outcome.CommandFailure = r.commandFailure(); r.outcome.CommandFailure != "" {
+		r.tell("record", "%s. Only the requests that have worked count.", r.outcome.CommandFailure)
 	}
 	if r.proxy != nil && r.proxy.UsedPort() != r.proxy.Port {
 		r.tell("record", "The requests went to port %d, so the service was offered there too.", r.proxy.UsedPort())
@@ -194,16 +207,25 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Fin
 	r.chooseFirstDestination(found.Attempts, r.last.seen)
 	r.ApplyEnv()
 	r.ListNotStarted()
+	r.outcome.WhyOutdated = r.whyOutdated(found.Attempts)
 	return nil, r.last.unusable
 }
 
 func (r *Recorder) starterOn(s *session.Session) supply.Starter {
 	return func(ctx context.Context, o watch.Options) (*watch.Findings, error) {
-		r.last = offerEnd{seen: newActivity()}
-		o.Operate, o.OnTraffic = r.offerToOwner, r.last.seen.observe
-		o.ShouldStop = func(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
-			return r.ShouldRestart(attempts, uses) || r.lacksReceiver(attempts)
+		seen, observed := newActivity(), &trial.Observed{}
+		r.last = offerEnd{seen: seen, observed: observed, callsConsumer: o.Target.CallsConsumer()}
+		o.Operate, o.OnTraffic = r.offerToOwner, func(traffic wire.Observation) {
+			seen.observe(traffic)
+			observed.Observe(traffic)
 		}
+		o.Target = r.asRecorded(o.Target)
+		o.ShouldStop = func(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
+			r.drafting.Lock()
+			defer r.drafting.Unlock()
+			return r.last.whyRestart != "" || r.ShouldRestart(attempts, uses) || r.lacksReceiver(attempts)
+		}
+		o.NeedsOwnDatabase, o.TakePort = whileLocked(&r.drafting, o.NeedsOwnDatabase), whileLocked(&r.drafting, o.TakePort)
 		found, err := watch.BuildAndObserve(ctx, s, o)
 		if err != nil {
 			return nil, err
@@ -214,10 +236,27 @@ func (r *Recorder) starterOn(s *session.Session) supply.Starter {
 		found.Attempts = r.last.seen.withoutCallsToSelf(found.Attempts)
 		found.LacksTables = found.LacksTables || r.last.lacksTables
 		found.FailIfConsumerMissesTable()
-		if found.OtherPort == 0 && len(r.MissingReceivers(found.Attempts)) > 0 { // the service is not to blame for a refused call
+		if lacksServer := r.last.whyRestart != "" || len(r.MissingReceivers(found.Attempts)) > 0; lacksServer && found.OtherPort == 0 { // the service is not to blame for a refused call
 			found.Failure, found.WasStopped = nil, true
 		}
 		return found, nil
+	}
+}
+
+// asRecorded returns the target as the trials of its routes see it, whose schema and states have no built-in consumer.
+func (r *Recorder) asRecorded(t manifest.Target) manifest.Target {
+	if r.HasList() || r.Destination().IsAbsent {
+		return t
+	}
+	t.Requests = &manifest.Requests{}
+	return manifest.WithoutOrders(t)
+}
+
+func whileLocked[T any](mu *sync.Mutex, ask func(T) bool) func(T) bool {
+	return func(x T) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		return ask(x)
 	}
 }
 
@@ -229,6 +268,11 @@ func (r *Recorder) lacksReceiver(attempts []isolate.Attempt) bool {
 // revise is the [supply.reviser] of a recording. It supplies all that it can at once, because the clients wait for each start.
 func (r *Recorder) revise(ctx context.Context, f *watch.Findings) (why string, err error) {
 	var reasons []string
+	if r.last.whyRestart != "" {
+		reasons = append(reasons, r.last.whyRestart)
+	} else if r.last.slowServer != "" && f.Failure != nil && !f.LacksTables {
+		reasons = append(reasons, "The service may not have waited for the start of its server. "+r.last.slowServer)
+	}
 	if r.last.lacksSTARTTLS || !f.WasStopped && r.mayLackSTARTTLS(r.last.seen) {
 		reasons = append(reasons, r.OfferTLS("The service connected to a mail server that offered no TLS, and sent no mail."))
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -38,6 +39,7 @@ func (r *Recorder) assignRoles(seen *activity) {
 	r.reviseProposedRelay(seen.of(manifest.RoleRelay), len(others) > 0 && seen.of(others[0].Key).sentCount > 0)
 	for _, c := range others {
 		r.MoveConsumer(c, seen.of(c.Key).sentCount > 0 || r.IsGivenConsumer(c.Key))
+		r.outcome.noteRole(faults.Role(c.Key), faults.Relay) // or a process beside the publisher, which sends alike
 	}
 }
 
@@ -66,7 +68,7 @@ func (r *Recorder) reviseProposedRelay(did programActivity, hasOtherSender bool)
 	case i < 0, len(r.GivenEnvByKey[manifest.RoleRelay]) > 0:
 	case onlyReceives && m.Relay.Every == 0 && m.Consumer == nil:
 		r.UseProposal(service.Relay, hints.Proposal{})
-		r.AddProcessAsConsumer(r.Folder.Deployed[i])
+		r.outcome.noteRole(faults.Relay, faults.Role(r.AddProcessAsConsumer(r.Folder.Deployed[i])))
 	case did.sentCount == 0 && hasOtherSender:
 		r.UseProposal(service.Relay, hints.Proposal{})
 		r.PlaceProcess(p, false)

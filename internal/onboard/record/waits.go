@@ -32,7 +32,7 @@ func (o *offer) mayStillSubscribe(c manifest.ConsumerProgram) bool {
 	switch p := o.seen.of(c.Key); {
 	case p.hasSubscribed:
 		return false
-	case p.usesBroker && o.recorder.IsGivenConsumer(c.Key) && !p.polls:
+	case p.usesBroker && whileLocked(&o.recorder.drafting, o.recorder.IsGivenConsumer)(c.Key) && !p.polls:
 		return true
 	case p.polls && !p.usesBroker:
 		return false
@@ -56,13 +56,17 @@ func (o *offer) noteSubscriptions() {
 }
 
 // awaitLateWork lets a slow relay show where it sends. No client is left whose login could expire, so the clock may skip.
-func (o *offer) awaitLateWork(ctx context.Context) error {
+// The last request was answered at begin.
+func (o *offer) awaitLateWork(ctx context.Context, begin time.Time) error {
+	if o.player != nil && !o.mayHaveSlowSender() { // the player has watched for longer than usual relays take
+		return nil
+	}
 	o.OnProgress("waiting for what follows from the requests")
 	if err := o.awaitSilence(ctx); err != nil {
 		return err
 	}
-	begin, end, count := time.Now(), o.Live.Elapsed()+outlook.SlowestPollTime, o.seen.sentInAll()
-	err := o.Await(ctx, watch.EventPatience, func() (bool, error) {
+	end, count := o.Live.Elapsed()+outlook.SlowestPollTime, o.seen.sentInAll()
+	err := o.Await(ctx, watch.EventPatience-time.Since(begin), func() (bool, error) {
 		o.showEvents()
 		if hasWaitedEnough := time.Since(begin) > watch.UsualPollTime && !o.mayHaveSlowSender(); hasWaitedEnough || o.Live.Elapsed() >= end {
 			return true, nil

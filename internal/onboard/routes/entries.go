@@ -15,14 +15,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 )
 
-// Learn finds the routes of a built target outside of a run. The function onProgress may be nil.
-func Learn(ctx context.Context, s *session.Session, t manifest.Target, onProgress func(sweep.Progress)) (sweep.Routes, error) {
+// Learn finds the routes of a built target outside of a run. It plays the requests unless it gets a recording. The function onProgress
+// may be nil.
+func Learn(ctx context.Context, s *session.Session, t manifest.Target, recorded *Recording, onProgress func(sweep.Progress)) (found sweep.Routes, _ error) {
 	o := sweep.Options{Progress: onProgress, Secrets: s.SecretsOf(t), Log: cmp.Or(s.Options.Stack.Log, slog.New(slog.DiscardHandler))}
 	r, err := s.NewRun(ctx, t, o, time.Now())
 	if err != nil {
 		return sweep.Routes{}, err
 	}
-	found, err := find(ctx, s, r, scenario.Scenario{})
+	if recorded == nil {
+		found, err = find(ctx, s, r, scenario.Scenario{})
+	} else {
+		found, err = recorded.learn(ctx, r)
+	}
 	return found, errors.Join(err, r.Pool.StopAddedJobs())
 }
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
-	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/machine"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
@@ -64,30 +63,40 @@ type playback struct {
 	playedNames []string
 }
 
-// player passes the requests on, one at a time.
-type player struct {
+// Player passes the requests on, one at a time, and keeps the state before each new kind.
+type Player struct {
 	playback
 	live *trial.Observed
 	turn chan struct{}
-	fail context.CancelCauseFunc
+	// onFailure may be nil.
+	onFailure func(error)
 
-	mu               sync.Mutex
+	// mu also guards the connection to the database.
+	mu               sync.Locker
+	failure          error
 	namer            route.Namer
 	played           []earlierRequest
 	footprintsByName map[string][]string
 	// countAtLastRest is the length of played when the service was last given time for its work.
 	countAtLastRest int
+	// whole is set by [Player.Finish].
+	whole        route.Pass
+	isAlwaysBusy bool
+}
+
+// NewPlayer returns a player that holds the lock while it reads the trial's database.
+func NewPlayer(live *trial.Observed, reading sync.Locker) *Player {
+	p := &Player{live: live, turn: make(chan struct{}, 1), mu: reading, footprintsByName: map[string][]string{}}
+	p.failureByName = map[string]string{}
+	return p
 }
 
 // playOnJob makes the pass on one of the run's jobs.
 func playOnJob(ctx context.Context, s *session.Session, r *sweep.Run) (played playback, _ error) {
 	r.ReportProgress("requests", 0, 1)
 	err := r.OnJobs(ctx, 1, func(ctx context.Context, job sweep.RequestObserver, _ int) error {
-		return job.ObserveRequests(ctx, nil, func(ctx context.Context, o *trial.Observed) error {
-			p, err := play(ctx, o, source{r.Target, s, r.Options.Secrets})
-			if err == nil {
-				played = *p
-			}
+		return job.ObserveRequests(ctx, nil, func(ctx context.Context, o *trial.Observed) (err error) {
+			played, err = play(ctx, o, source{r.Target, s, r.Options.Secrets}, r.ReportRoute)
 			return err
 		})
 	})
@@ -95,40 +104,97 @@ func playOnJob(ctx context.Context, s *session.Session, r *sweep.Run) (played pl
 }
 
 // play sends all requests at their own pace, and then watches the idle service.
-func play(ctx context.Context, live *trial.Observed, from source) (*playback, error) {
+func play(ctx context.Context, live *trial.Observed, from source, show func(line string)) (playback, error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	p := &player{live: live, turn: make(chan struct{}, 1), fail: fail, footprintsByName: map[string][]string{}}
-	p.failureByName = map[string]string{}
+	p := NewPlayer(live, new(sync.Mutex))
+	p.onFailure = fail
 	if err := cmp.Or(from.sendAll(ctx, p), context.Cause(ctx), live.Err()); err != nil {
-		return nil, cmp.Or(context.Cause(ctx), live.Err(), err)
+		return playback{}, cmp.Or(context.Cause(ctx), live.Err(), err)
 	}
+	if err := p.Finish(ctx, show); err != nil {
+		return playback{}, err
+	}
+	return p.result()
+}
+
+// Finish follows the last request. It shows a line for each route, and then watches the idle service.
+func (p *Player) Finish(ctx context.Context, show func(line string)) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.played) == 0 {
-		return &p.playback, nil
+	if len(p.played) == 0 || p.failure != nil {
+		return nil
 	}
-	if err := p.watchIdleTime(ctx); err != nil {
-		return nil, err
+	idle := beginIdleTime(p.live)
+	if err := cmp.Or(idle.awaitFirstWork(ctx), p.readPass(ctx)); err != nil {
+		return err
 	}
-	activity, err := live.Activity(ctx, 0, true)
-	pass := route.Pass{Activity: activity, End: live.Elapsed()}
+	p.showRoutes(show)
+	if err := cmp.Or(idle.watch(ctx, p.played[0].SentAt), p.readPass(ctx)); err != nil {
+		return err
+	}
+	p.whole.Polls, p.isAlwaysBusy = idle.end(), !p.live.AwaitIdle(ctx, route.MinRestTime)
+	return ctx.Err()
+}
+
+func (p *Player) readPass(ctx context.Context) (err error) {
+	p.whole = route.Pass{End: p.live.Elapsed()}
 	for _, r := range p.played {
-		pass.Requests, p.playedNames = append(pass.Requests, r.PlayedRequest), lists.AppendNew(p.playedNames, r.Name)
+		p.whole.Requests = append(p.whole.Requests, r.PlayedRequest)
 	}
-	p.background = route.LearnBackground(pass)
-	p.background.IsAlwaysBusy = !live.AwaitIdle(ctx, route.MinRestTime)
-	p.background.MachineNames, p.oldRows = machine.Names(), activity.UpdatedOldRows()
+	p.whole.Activity, err = p.live.Activity(context.WithoutCancel(ctx), 0, true)
+	return err
+}
+
+// showRoutes leaves out a read that only does what most reads do.
+func (p *Player) showRoutes(show func(line string)) {
+	steps, background := p.whole.StepsByRequest(), route.LearnBackground(p.whole)
+	var lines []string
+	for _, s := range p.samples {
+		if s.IsRead && background.FootprintOf(s.Call, p.whole.Activity) == "" {
+			continue
+		}
+		own := steps[slices.Index(p.whole.Requests, s.PlayedRequest)]
+		line := s.Name + ": " + cmp.Or(own.String(), "commits nothing")
+		if suspect := own.Suspect(); suspect != "" {
+			line += " (suspect: " + suspect + ")"
+		}
+		lines = lists.AppendNew(lines, line)
+	}
+	for _, line := range lines {
+		show(line)
+	}
+}
+
+// result needs [Player.Finish].
+func (p *Player) result() (playback, error) {
+	if len(p.played) == 0 || p.failure != nil {
+		return p.playback, p.failure
+	}
+	activity := p.whole.Activity
+	p.background = route.LearnBackground(p.whole)
+	p.background.IsAlwaysBusy, p.background.MachineNames, p.oldRows = p.isAlwaysBusy, machine.Names(), activity.UpdatedOldRows()
 	for i, r := range p.played {
-		p.played[i].isDurable = p.background.FootprintOf(r.Call, activity) != ""
+		p.played[i].isDurable, p.playedNames = p.background.FootprintOf(r.Call, activity) != "", lists.AppendNew(p.playedNames, r.Name)
 	}
 	p.activity = activity
 	p.keepOneOfEachKind(activity)
-	return &p.playback, err
+	return p.playback, nil
+}
+
+// Watch calls send, which fills in the answer of the exchange.
+func (p *Player) Watch(ctx context.Context, x *har.Exchange, send func()) {
+	request := requestOf(*x)
+	p.pass(ctx, request, !x.IsWrite(), func() answered {
+		send()
+		a := withAnswer(request, *x)
+		a.exchange = x
+		return a
+	})
 }
 
 // pass calls send between a look at the state and a look at what the request has done.
-func (p *player) pass(ctx context.Context, request manifest.Request, isRead bool, send func() answered) {
+func (p *Player) pass(ctx context.Context, request manifest.Request, isRead bool, send func() answered) {
 	const longestTurn = 5 * time.Second // a long poll may wait for the very next request
 	select {
 	case p.turn <- struct{}{}:
@@ -137,31 +203,39 @@ func (p *player) pass(ctx context.Context, request manifest.Request, isRead bool
 		defer time.AfterFunc(longestTurn, release).Stop()
 	case <-ctx.Done():
 	}
-	s, err := p.begin(ctx, request, isRead)
+	s := &sample{}
+	p.withDatabase(ctx, s, func(ctx context.Context) error { return p.begin(ctx, s, request, isRead) })
 	s.SentAt = p.live.Elapsed()
 	s.answered = send()
-	if s.AnsweredAt = p.live.Elapsed(); err == nil {
-		err = p.end(ctx, s)
+	s.AnsweredAt = p.live.Elapsed()
+	p.withDatabase(ctx, s, func(ctx context.Context) error { return p.end(ctx, s) })
+}
+
+// withDatabase calls use unless the pass has ended or failed.
+func (p *Player) withDatabase(ctx context.Context, s *sample, use func(context.Context) error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if hasFinished := p.whole.Requests != nil; hasFinished || ctx.Err() != nil || p.failure != nil {
+		return
 	}
-	if err != nil {
-		p.fail(fmt.Errorf("keep the state before %s: %w", s.Name, err))
+	if err := use(context.WithoutCancel(ctx)); err != nil { // a cancelled query would close the connection
+		if p.failure = fmt.Errorf("keep the state before %s: %w", s.Name, err); p.onFailure != nil {
+			p.onFailure(p.failure)
+		}
 	}
 }
 
-func (p *player) begin(ctx context.Context, request manifest.Request, isRead bool) (s *sample, err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s = &sample{}
+func (p *Player) begin(ctx context.Context, s *sample, request manifest.Request, isRead bool) (err error) {
 	s.Name, s.IsRead = p.namer.NameOf(request), isRead
 	if p.footprintsByName[s.Name] == nil && !isRead {
 		p.awaitPause(ctx)
 	}
 	s.state, err = p.live.SaveState(ctx)
-	return s, err
+	return err
 }
 
 // awaitPause lets the workers finish what they have begun, because a state lacks the messages in a broker.
-func (p *player) awaitPause(ctx context.Context) {
+func (p *Player) awaitPause(ctx context.Context) {
 	const pause, maxPauses = 30 * time.Millisecond, 30
 	for range maxPauses {
 		if before := p.live.TrafficCount(); wait.Sleep(ctx, pause) != nil || p.live.TrafficCount() == before {
@@ -170,9 +244,7 @@ func (p *player) awaitPause(ctx context.Context) {
 	}
 }
 
-func (p *player) end(ctx context.Context, s *sample) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (p *Player) end(ctx context.Context, s *sample) error {
 	if s.failure != "" {
 		p.failureByName[s.Name] = ", and the last one got " + s.failure
 		return nil
@@ -197,35 +269,7 @@ func (p *player) end(ctx context.Context, s *sample) error {
 	return err
 }
 
-// watchIdleTime lets the slowest relay run, and shows what the service does by itself.
-func (p *player) watchIdleTime(ctx context.Context) error {
-	const (
-		step = 5 * time.Second
-		// usualTime lets a timer of a minute run twice. The real clock gets a shorter one.
-		usualTime, usualRealTime = 150 * time.Second, 20 * time.Second
-	)
-	begin, beginOnClock := time.Now(), p.live.Elapsed()
-	watch := func(onClock, inRealTime time.Duration) (err error) {
-		for err == nil && p.live.Elapsed()-beginOnClock < onClock {
-			// A slow machine skips slowly, and must still see the same timers.
-			if hasSkipped := p.live.Elapsed()-beginOnClock > time.Since(begin)+step; !hasSkipped && time.Since(begin) > inRealTime {
-				break
-			}
-			err = p.live.Pause(ctx, step)
-		}
-		return err
-	}
-	if err := watch(usualTime, usualRealTime); err != nil {
-		return err
-	}
-	activity, err := p.live.Activity(ctx, p.played[0].SentAt, false)
-	if err != nil || !activity.MayAwaitRelay() {
-		return err
-	}
-	return watch(outlook.SlowestPollTime, outlook.FirstEventTime)
-}
-
-func (p *player) keepOneOfEachKind(activity route.Activity) {
+func (p *Player) keepOneOfEachKind(activity route.Activity) {
 	var rows []outboxrow.Change
 	var kept []*sample
 	commits, kindsByName := activity.Commits, map[string][]string{}
@@ -247,6 +291,6 @@ func (p *player) keepOneOfEachKind(activity route.Activity) {
 	p.samples = kept
 }
 
-func (p *player) noteUntestedKinds(name string) {
+func (p *Player) noteUntestedKinds(name string) {
 	p.notes = lists.AppendNew(p.notes, name+" commits in many ways, and only the first ones are tested.")
 }

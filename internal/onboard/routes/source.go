@@ -25,7 +25,7 @@ type source struct {
 	secrets *secret.Set
 }
 
-func (s source) sendAll(ctx context.Context, p *player) error {
+func (s source) sendAll(ctx context.Context, p *Player) error {
 	app := service{p, p.live.Instances.Get(faults.App.Instance(0)), s.secrets}
 	switch {
 	case len(s.Requests.Run) > 0:
@@ -73,7 +73,7 @@ func (s source) runCommand(ctx context.Context, app service) error {
 		return errorOfRequests("the command of requests.run needs that port for itself", "requests.port: %v", err)
 	}
 	defer proxy.Close()
-	proxy.Attach(ctx, app)
+	proxy.Attach(ctx, app, app.Watch)
 	var output lastLines
 	spec := proc.Spec{Name: "requests.run", Argv: call.Argv, Dir: s.CommandDir(manifest.Command{Dir: s.Requests.Dir}), Guard: s.session.Guard, OnLine: output.add}
 	command, err := proxy.StartCommand(ctx, spec, s.Isolate, s.session.RoleCommand)
@@ -118,7 +118,7 @@ func (l *lastLines) String() string {
 
 // service implements [capture.Service].
 type service struct {
-	player *player
+	player *Player
 	*target.Instance
 	secrets *secret.Set
 }
@@ -126,13 +126,7 @@ type service struct {
 // Watch implements [capture.Service].
 func (s service) Watch(ctx context.Context, x *har.Exchange, send func()) {
 	x.AddSecretsTo(s.secrets)
-	request := requestOf(*x)
-	s.player.pass(ctx, request, !x.IsWrite(), func() answered {
-		send()
-		a := withAnswer(request, *x)
-		a.exchange = x
-		return a
-	})
+	s.player.Watch(ctx, x, send)
 }
 
 // FinishWork implements [capture.Worker]. It waits once for each request that has worked, so that a broken login costs little.

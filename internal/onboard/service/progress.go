@@ -6,3 +6,6 @@ const (
 	LabelFailure = "failed"
 	LabelRetry   = "again"
 )
+
+// LabelSupplied is for what the service has got while it runs.
+const LabelSupplied = "found"

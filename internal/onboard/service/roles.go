@@ -81,12 +81,12 @@ func (svc *Service) AddAllProcesses() {
 	}
 }
 
-// AddProcessAsConsumer gives the process a name that no other consumer has.
-func (svc *Service) AddProcessAsConsumer(d hints.Deployed) {
+// AddProcessAsConsumer gives the process a name that no other consumer has, and returns its key.
+func (svc *Service) AddProcessAsConsumer(d hints.Deployed) (key string) {
 	for svc.Draft.Manifest.Consumers[d.Name].Start != nil {
 		d.Name += "-2"
 	}
-	svc.UseAsConsumer(d)
+	return svc.UseAsConsumer(d)
 }
 
 func (svc *Service) addWithoutBroker(others []hints.Deployed) {

@@ -27,12 +27,7 @@ func (sup *Supplier) adapt(ctx context.Context, f *watch.Findings) (why string, 
 	if why := sup.tryNextGreeting(f.Attempts); why != "" {
 		return why, nil
 	}
-	if a, ok := sup.refusedDestination(f.Attempts, false); ok {
-		sup.SetKind(brokers.Kind(a.Protocol), DescribeAttempt(a))
-		sup.hasSeenBroker = true
-		return DescribeAttempt(a), nil
-	}
-	if why := sup.adaptToCache(f); why != "" {
+	if why := sup.adaptToStores(f); why != "" {
 		return why, nil
 	}
 	if why := sup.addOwnDatabases(f); why != "" {
@@ -49,6 +44,26 @@ func (sup *Supplier) adapt(ctx context.Context, f *watch.Findings) (why string, 
 		return why, nil
 	}
 	return sup.adaptToFailure(ctx, f)
+}
+
+// adaptToStores is the part of [Supplier.adapt] for the broker and the caches.
+func (sup *Supplier) adaptToStores(f *watch.Findings) (why string) {
+	a, isRefused := sup.refusedDestination(f.Attempts, false)
+	if !isRefused {
+		return sup.adaptToCache(f)
+	}
+	sup.SetKind(brokers.Kind(a.Protocol), DescribeAttempt(a))
+	sup.hasSeenBroker = true
+	return DescribeAttempt(a)
+}
+
+// AddStore gives the draft the broker or the cache that a connection lacks, while the service runs. It returns what was seen, or "".
+func (sup *Supplier) AddStore(attempts []isolate.Attempt) (why string) {
+	_, isOtherBroker := sup.refusedDestination(attempts, false)
+	if _, lacksCache := sup.refusedCache(attempts); !isOtherBroker && !lacksCache {
+		return ""
+	}
+	return sup.adaptToStores(&watch.Findings{Attempts: attempts})
 }
 
 // adaptToFailure is [Supplier.adapt] for a service that has failed although it had every server that it asked for.

@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -18,6 +19,18 @@ func (sup *Supplier) watchGuestAgain() (why string) {
 		return ""
 	}
 	return "The consumer and the relay worked at the same time. Another start may show them apart."
+}
+
+// portTemplatePattern matches what would have another value with another port.
+var portTemplatePattern = lazyregexp.New(`\{\{\s*\.Port\b`)
+
+// takePortOfApp gives the draft the port of the running app, unless its processes would then be started in another way.
+func (sup *Supplier) takePortOfApp(port int) bool {
+	if m := sup.Draft.Manifest; !m.Isolate || portTemplatePattern.MatchString(string((&draft.Draft{Manifest: m}).Render(""))) {
+		return false
+	}
+	sup.Tell(service.LabelSupplied, sup.takeSeenPort(&watch.Findings{OtherPort: port, FailedProgram: manifest.RoleApp}))
+	return true
 }
 
 // takeSeenPort gives the failed program the port on which it has listened, and returns why.

@@ -122,7 +122,7 @@ func (sup *Supplier) OptionsFor(target targets.Target) watch.Options {
 	o := watch.Options{
 		Target: target, Setup: m.Setup, QuotedNames: sup.QuotedNames, MayChangeRequest: true, Survey: sup.SurveyOptions(), SeeksAPIDocument: true, List: sup.List, DotenvPaths: sup.DotenvPaths(),
 		OrderRule: m.Event.Order, IDRule: m.Event.ID, // only the user has set them so far
-		ShouldStop: sup.ShouldRestart, NeedsOwnDatabase: sup.needsOwnDatabase, IsPortGuessed: sup.Port == 0, MayBeCache: sup.IsCacheOnTrial(),
+		ShouldStop: sup.ShouldRestart, NeedsOwnDatabase: sup.needsOwnDatabase, IsPortGuessed: sup.Port == 0, TakePort: sup.takePortOfApp, MayBeCache: sup.IsCacheOnTrial(),
 		MayAddTopics: !sup.IsGiven(service.Topic.Key()), ConfiguredTopics: sup.Folder.Topics(), DestinationsInTLS: sup.destinationsInTLS,
 		TriedConsumer: sup.TriedConsumer, IsSchemaPresumed: sup.IsSchemaPresumed, KeepsSchema: !sup.IsGiven(service.Schema.Key()) || sup.WatchesSchemaStep(),
 		MaySkipForEffect: sup.TriedConsumer != "" && sup.TriedConsumer != sup.slowConsumer,

@@ -65,6 +65,8 @@ type Options struct {
 	Survey *service.SurveyOptions
 	// IsPortGuessed means that the app need not come to listen on its port once it listens on another.
 	IsPortGuessed bool
+	// TakePort reports whether the watching may go on with the port at which the app listens. It may be nil.
+	TakePort func(port int) bool
 	// TriedConsumer is the key of a program that may be no consumer, or "". The watching ends early if it does not subscribe.
 	TriedConsumer string
 	// MaySkipForEffect lets the clock skip the whole wait for its effect.

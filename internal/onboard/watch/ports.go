@@ -48,7 +48,7 @@ func (w *Watcher) noteOtherPort(err error) {
 	}
 }
 
-// startApp gives up on an app that listens only on other ports, even if its log says that it is ready. A port for metrics or for
+// startApp takes another port, or gives up, if the app listens only on others, even if its log says that it is ready. A port for metrics or for
 // a debugger may open long before the right one, so a port that the user has named gets the whole time of the start.
 func (w *Watcher) startApp(ctx context.Context) error {
 	const looksAtOtherPort = 3
@@ -76,7 +76,13 @@ func (w *Watcher) startApp(ctx context.Context) error {
 		case port == 0:
 		case looks == 1 && !w.IsPortGuessed:
 			w.OnProgress(fmt.Sprintf("the service listens on port %d, but not yet on %s; if that stays so, init takes %[1]d", port, app.Addresses.Port))
-		case looks >= looksAtOtherPort && (w.IsPortGuessed || isReady):
+		case looks < looksAtOtherPort, !w.IsPortGuessed && !isReady:
+		case w.TakePort != nil && w.TakePort(port):
+			w.Live.Instances.UseAppPort(port)
+			if w.Target.App.Port = port; isReady {
+				return nil
+			}
+		default:
 			return app.NewError(target.StageReady, "does not listen on port "+app.Addresses.Port, "")
 		}
 	}

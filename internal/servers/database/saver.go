@@ -77,6 +77,14 @@ func (s *Saver) beginChanges() {
 	}
 }
 
+// TakeTablesAsTemplate must come before the first copy. The copies are then for a template that has the present tables, with any rows.
+func (s *Saver) TakeTablesAsTemplate(ctx context.Context) error {
+	return s.copier.View(ctx, func(v View) error {
+		s.last.signature = v.Catalog().Signature
+		return nil
+	})
+}
+
 // Watch calls write, which changes the database before its commit log begins.
 func (s *Saver) Watch(ctx context.Context, write func() error) error {
 	// The first copy reads the other tables anyway. The trial itself reports a server without a log.

@@ -88,7 +88,7 @@ func New(reader *manifest.EventReader, orders *manifest.OrderFinder, now func() 
 
 // ReportPublishesTo makes the recorder tell the stream the result of each publish, if the stream implements
 // [broker.PublishObserver], each nack, if it implements [broker.NackObserver], and each declaration, if it implements
-// [broker.DeclarationObserver]. Call this method before the first [Recorder.Observe].
+// [broker.DeclarationObserver]. Call this method before the first [Recorder.Observe], or from a call of the proxies.
 func (r *Recorder) ReportPublishesTo(stream broker.Stream) {
 	r.publishResults = newPublishResults(stream)
 	r.nackObserver, _ = stream.(broker.NackObserver)

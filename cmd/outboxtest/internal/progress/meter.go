@@ -74,6 +74,11 @@ func (m *Meter) show(target string, p harness.Progress) {
 		m.announce(target, p.Found)
 		return
 	}
+	if p.Route != "" {
+		m.eraseStatusLine()
+		fmt.Fprintf(m.w, "%s: %s\n", target, p.Route)
+		return
+	}
 	interval := min(max(minLogInterval, 2*m.lastPrintInterval), maxLogInterval)
 	if m.useStatusLine {
 		interval = redrawInterval

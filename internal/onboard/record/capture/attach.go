@@ -43,14 +43,14 @@ func Play(ctx context.Context, service Service, exchanges []har.Exchange) error 
 const maxPause = 2 * time.Second
 
 // Attach repeats the recording on a new start of the service, which then gets the clients' requests until the context ends.
-// It returns the writes that had worked, and have got another status now.
-func (p *Proxy) Attach(ctx context.Context, service Service) (changed []har.Exchange) {
+// The repeated requests go through watch. It returns the writes that had worked, and have got another status now.
+func (p *Proxy) Attach(ctx context.Context, service Service, watch func(ctx context.Context, x *har.Exchange, send func())) (changed []har.Exchange) {
 	var log exchangeLog
 	s, renewals := &start{Service: service, ctx: ctx}, &har.Renewals{}
 	for _, old := range p.Exchanges() {
 		x := renewals.Apply(old.Request())
 		_ = wait.Sleep(ctx, min(old.Pause, maxPause)) // the next line looks at the context
-		if repeat(ctx, s, &x); ctx.Err() != nil {
+		if watch(ctx, &x, func() { repeat(ctx, s, &x) }); ctx.Err() != nil {
 			return nil
 		}
 		if x.HasRows = old.HasRows; x.MayWrite() && x.Status != old.Status && old.Status < http.StatusBadRequest {

@@ -32,7 +32,7 @@ func serveEcho(t *testing.T, id string) *answerList {
 
 func TestAPlayHasTheNewIDsAndTheSameHeaders(t *testing.T) {
 	p, first, second := listen(t), serveEcho(t, "order-one"), serveEcho(t, "order-two")
-	p.Attach(t.Context(), first)
+	p.Attach(t.Context(), first, justSend)
 	answer := ask(t, p, "POST", "/", "", http.Header{"X-Forwarded-Proto": {"https"}})
 	ask(t, p, "POST", "/?order-one&order-own", "", nil)
 	loaded, err := har.Load(har.Store(p.Exchanges(), nil, nil), nil)

@@ -42,10 +42,11 @@ type Service interface {
 
 // Proxy passes requests on to a service, and records them.
 type Proxy struct {
-	Port     int
-	server   *http.Server
-	serving  sync.WaitGroup
-	usedPort atomic.Int64
+	Port         int
+	server       *http.Server
+	serving      sync.WaitGroup
+	usedPort     atomic.Int64
+	hasUsedStore atomic.Bool
 	// network is that of [Proxy.StartCommand], or nil.
 	network *isolate.Namespace
 

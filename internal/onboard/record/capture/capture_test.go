@@ -49,7 +49,7 @@ func attach(t *testing.T, p *Proxy, handler http.HandlerFunc) (_ context.Context
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
 	ctx, end := context.WithCancel(t.Context())
-	return ctx, p.Attach(ctx, fakeService{addr: server.Listener.Addr().String(), end: end})
+	return ctx, p.Attach(ctx, fakeService{addr: server.Listener.Addr().String(), end: end}, justSend)
 }
 
 func listen(t *testing.T) *Proxy {
@@ -198,7 +198,7 @@ func TestOnlyTheFirstWriteWaitsForAServiceThatStillStarts(t *testing.T) {
 		}))
 		t.Cleanup(server.Close)
 		p := listen(t)
-		p.Attach(t.Context(), fakeService{server.Listener.Addr().String(), func() {}, &changes})
+		p.Attach(t.Context(), fakeService{server.Listener.Addr().String(), func() {}, &changes}, justSend)
 		if got := ask(t, p, "POST", "/orders", "", nil) + ask(t, p, "POST", "/orders", "", nil); got != want {
 			t.Errorf("with %d commits each, the two writes got %s", commits, got)
 		}
@@ -210,7 +210,7 @@ func TestATestCommandReachesTheServersOfTheService(t *testing.T) {
 	defer ofService.Close()
 	defer ofOwner.Close()
 	p := listen(t)
-	p.Attach(t.Context(), fakeService{addr: ofService.Listener.Addr().String()})
+	p.Attach(t.Context(), fakeService{addr: ofService.Listener.Addr().String()}, justSend)
 	for protocol, want := range map[isolate.Protocol]*httptest.Server{"postgres": ofService, "redis": ofService, "rabbitmq": ofService, "http": ofOwner, "smtp": ofOwner, "": ofOwner} {
 		conn, err := p.dialForCommand(t.Context(), isolate.Attempt{Host: "127.0.0.1", Port: portOf(ofOwner.Listener), Protocol: protocol})
 		if err != nil {
@@ -222,3 +222,5 @@ func TestATestCommandReachesTheServersOfTheService(t *testing.T) {
 		_ = conn.Close()
 	}
 }
+
+func justSend(_ context.Context, _ *har.Exchange, send func()) { send() }

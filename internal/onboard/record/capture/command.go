@@ -67,8 +67,12 @@ func (p *Proxy) dialForCommand(ctx context.Context, a isolate.Attempt) (net.Conn
 	if err != nil {
 		return nil, err
 	}
+	p.hasUsedStore.Store(true)
 	return s.DialLike(ctx, a)
 }
+
+// HasCommandUsedStore reports whether the command has connected to a database or a broker. No recording has what it did there.
+func (p *Proxy) HasCommandUsedStore() bool { return p.hasUsedStore.Load() }
 
 // dialOnHost takes a command's first requests for the service's if nothing listens at their port, which the folder may not show.
 func (p *Proxy) dialOnHost(ctx context.Context, a isolate.Attempt) (net.Conn, error) {

@@ -1,0 +1,81 @@
+package record
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
+)
+
+// This file starts a server when a process first asks for it, while that connection waits.
+
+// supplyWhileWaiting gets each connection that would be refused. What the running processes cannot get ends this start.
+func (o *offer) supplyWhileWaiting(ctx context.Context, a isolate.Attempt) {
+	r := o.recorder
+	r.drafting.Lock()
+	defer r.drafting.Unlock()
+	if o.isSupplyOver || r.last.whyRestart != "" {
+		return
+	}
+	if a.Protocol == isolate.ProtocolUnknown || isolate.IsTelemetry(a) {
+		return
+	}
+	_, chosenKind := session.SourceAndKind(r.session.Options.Broker, brokers.Kinds())
+	isBrokerFixed, oldKind := chosenKind != "" || r.hasBrokerVariables(), r.Destination().Kind
+	why := o.addServerFor(a)
+	if why == "" {
+		return
+	}
+	begin := time.Now()
+	next, err := r.Target()
+	if err != nil || isBrokerFixed && r.Destination().Kind != oldKind {
+		r.last.whyRestart = why
+		return
+	}
+	if o.Live.AddServers(ctx, r.asRecorded(next)) != nil { // the next start reports a server that does not work
+		r.last.whyRestart = why
+		return
+	}
+	if time.Since(begin) > time.Second {
+		r.last.slowServer = why
+	}
+	r.tell(service.LabelSupplied, "%s", why)
+}
+
+// addServerFor changes the draft, and returns what was seen, or "".
+func (o *offer) addServerFor(a isolate.Attempt) (why string) {
+	r, earlier := o.recorder, o.Live.Instances.Attempts()
+	// A process that was refused there may have given up, and one that is starting may dial a port on which it is about to listen.
+	wasRefused := slices.ContainsFunc(earlier, func(e isolate.Attempt) bool {
+		return e.Addr() == a.Addr() && e.LedTo == "" && e.Protocol == a.Protocol
+	})
+	mayBeOfWeb := a.Protocol == isolate.ProtocolHTTP || a.Protocol == isolate.ProtocolTLS
+	mayBeOwnPort := mayBeOfWeb && a.Host == "localhost" && !o.seen.arePortsKnown.Load()
+	if wasRefused || mayBeOwnPort {
+		return ""
+	}
+	// The other refusals are left to the next start.
+	attempts := append(slices.DeleteFunc(earlier, func(e isolate.Attempt) bool { return e.LedTo != isolate.LedToBroker }), a)
+	if why := r.AddStore(attempts); why != "" {
+		return why
+	}
+	return strings.Join(r.supplyReceivers(o.seen.withoutCallsToSelf(attempts)), " ")
+}
+
+// endSupply leaves the draft to the caller.
+func (o *offer) endSupply() {
+	o.recorder.drafting.Lock()
+	defer o.recorder.drafting.Unlock()
+	o.isSupplyOver = true
+}
+
+// hasBrokerVariables reports whether a process gets the address of the first destination from a template.
+func (r *Recorder) hasBrokerVariables() bool {
+	return service.BrokerPattern.MatchString(string((&draft.Draft{Manifest: r.Draft.Manifest}).Render("")))
+}
