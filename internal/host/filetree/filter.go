@@ -34,21 +34,32 @@ func IsCache(i Item) bool {
 	if !i.info.IsDir() {
 		return false
 	}
-	if slices.Contains(toolFolders, name) || slices.Contains(nestedToolFolders, parentName+"/"+name) {
+	switch name {
+	case "__pycache__", "node_modules", ".cache", ".gradle", ".m2", ".next", ".npm", ".nuxt", ".nx", ".parcel-cache", ".svelte-kit", ".turbo", ".vite":
 		return true
 	}
-	return slices.ContainsFunc(buildFilesByOutput[name], i.parent.has) || i.parent.has(name+"/CACHEDIR.TAG") || i.parent.has(name+"/pyvenv.cfg")
+	if slices.Contains([]string{"tmp/cache", "var/cache", "bootstrap/cache", "vendor/bundle"}, parentName+"/"+name) {
+		return true
+	}
+	return slices.ContainsFunc(append(buildFilesBeside(name), name+"/CACHEDIR.TAG", name+"/pyvenv.cfg"), i.parent.has)
 }
 
-var (
-	toolFolders       = []string{"__pycache__", "node_modules", ".cache", ".gradle", ".m2", ".next", ".npm", ".nuxt", ".nx", ".parcel-cache", ".svelte-kit", ".turbo", ".vite"}
-	nestedToolFolders = []string{"tmp/cache", "var/cache", "bootstrap/cache", "vendor/bundle"}
-	// buildFilesByOutput has the patterns of the files beside which a folder with a common name is a compiler's.
-	buildFilesByOutput = map[string][]string{
-		"target": {"pom.xml", "build.sbt"}, "build": {"build.gradle", "build.gradle.kts"}, "_build": {"mix.exs"}, "deps": {"mix.exs"},
-		"bin": {"*.csproj", "*.fsproj"}, "obj": {"*.csproj", "*.fsproj"}, "vendor": {"composer.json"},
+// buildFilesBeside returns the patterns of the files beside which a folder with a common name is a tool's.
+func buildFilesBeside(name string) []string {
+	switch name {
+	case "target":
+		return []string{"pom.xml", "build.sbt"}
+	case "build":
+		return []string{"build.gradle", "build.gradle.kts"}
+	case "_build", "deps":
+		return []string{"mix.exs"}
+	case "bin", "obj":
+		return []string{"*.csproj", "*.fsproj"}
+	case "vendor":
+		return []string{"composer.json"}
 	}
-)
+	return nil
+}
 
 func (f *folder) has(pattern string) bool {
 	if !strings.HasPrefix(pattern, "*") {

@@ -2,10 +2,14 @@ package isolate
 
 import (
 	"context"
+	"errors"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"golang.org/x/sys/unix"
 )
 
 // Folders shows volumes to the programs of this machine, each in the place of its source. The zero value changes nothing.
@@ -31,6 +35,19 @@ func (f Folders) mountAll(k *keeper) error {
 		}
 	}
 	return nil
+}
+
+// Overlay mounts the volume of a folder of this machine. It fails if a program could not write there what it can without the overlay.
+func (v *Volumes) Overlay(dir string) error {
+	var info unix.Stat_t
+	if os.Geteuid() != 0 && unix.Access(dir, unix.W_OK) == nil && unix.Stat(dir, &info) == nil {
+		// An ordinary user's namespace knows one user and one group, and the kernel copies no other's files into an overlay.
+		if int(info.Uid) != os.Geteuid() || int(info.Gid) != os.Getegid() {
+			return errors.New("an overlay needs a folder of your own user and group")
+		}
+	}
+	_, err := v.Files(VolumeOf(dir))
+	return err
 }
 
 // FromOutside returns the paths at which the harness finds the files that the programs see at the given ones.

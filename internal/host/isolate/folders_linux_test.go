@@ -97,6 +97,11 @@ func TestProgramsShareAnOverlayAndSpareTheOwnersFiles(t *testing.T) {
 }
 
 func TestEachStateComesBackUnderARunningProgram(t *testing.T) {
+	t.Run("in memory", func(t *testing.T) { restoreEachState(t, false) })
+	t.Run("on a disk", func(t *testing.T) { restoreEachState(t, true) })
+}
+
+func restoreEachState(t *testing.T, usesDisk bool) {
 	changes := []string{
 		"true",
 		"echo other >uploads/1; mkdir new; seq 50000 >new/large; rm -r gone",
@@ -104,34 +109,32 @@ func TestEachStateComesBackUnderARunningProgram(t *testing.T) {
 		"rm -r uploads/old; mkdir -p uploads/old/deep; rm link; mkdir link; touch link/4 gone",
 		"rm -r uploads; ln -s own uploads; rm gone; ln -s nowhere gone",
 	}
-	for _, usesDisk := range []bool{false, true} {
-		dir := ownersFolder(t)
-		folders, files := openFolders(t, dir, usesDisk)
-		shell, owner := startIsolatedShell(t, dir, folders), startShell(t, dir, nil)
-		var states []filetree.Snapshot
-		var listings []string
-		for _, change := range changes {
-			failure := shell(change)
-			saved, err := files.Save(nil)
-			if failure != "" || err != nil || saved.IsEmpty() != (change == "true") {
-				t.Fatal(change, failure, err)
-			}
-			states, listings = append(states, saved), append(listings, shell(listAll))
+	dir := ownersFolder(t)
+	folders, files := openFolders(t, dir, usesDisk)
+	shell, owner := startIsolatedShell(t, dir, folders), startShell(t, dir, nil)
+	var states []filetree.Snapshot
+	var listings []string
+	for _, change := range changes {
+		failure := shell(change)
+		saved, err := files.Save(nil)
+		if failure != "" || err != nil || saved.IsEmpty() != (change == "true") {
+			t.Fatal(change, failure, err)
 		}
-		// The second overlay is that of another job.
-		otherFolders, otherFiles := openFolders(t, dir, usesDisk)
-		for files, shell := range map[*filetree.Tree]func(string) string{files: shell, otherFiles: startIsolatedShell(t, dir, otherFolders)} {
-			for _, i := range []int{4, 0, 3, 1, 4, 2, 0, 2, 1, 2, 3, 0} {
-				if err, got := files.Restore(states[i], nil), shell(listAll); err != nil || got != listings[i] {
-					t.Fatalf("state %d: %v\n got %s\nwant %s", i, err, got, listings[i])
-				}
-			}
-			if saved, err := files.Save(nil); err != nil || !saved.IsEmpty() {
-				t.Errorf("the first state has changes: %v", err)
+		states, listings = append(states, saved), append(listings, shell(listAll))
+	}
+	// The second overlay is that of another job.
+	otherFolders, otherFiles := openFolders(t, dir, usesDisk)
+	for files, shell := range map[*filetree.Tree]func(string) string{files: shell, otherFiles: startIsolatedShell(t, dir, otherFolders)} {
+		for _, i := range []int{4, 0, 3, 1, 4, 2, 0, 2, 1, 2, 3, 0} {
+			if err, got := files.Restore(states[i], nil), shell(listAll); err != nil || got != listings[i] {
+				t.Fatalf("state %d: %v\n got %s\nwant %s", i, err, got, listings[i])
 			}
 		}
-		if got := owner(listAll); got != listings[0] {
-			t.Errorf("the owner has %s", got)
+		if saved, err := files.Save(nil); err != nil || !saved.IsEmpty() {
+			t.Errorf("the first state has changes: %v", err)
 		}
+	}
+	if got := owner(listAll); got != listings[0] {
+		t.Errorf("the owner has %s", got)
 	}
 }

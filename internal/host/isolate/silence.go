@@ -27,7 +27,8 @@ const firstLook, longestLook = time.Millisecond, 200 * time.Millisecond
 func (r *router) isWaiting(c *arrival, isExpected bool) bool {
 	var seen atomic.Pointer[proc.Client]
 	waits := func(s proc.ClientState) bool {
-		return s == proc.ClientWaiting || isExpected && (s == proc.ClientBusyAndReading || s == proc.ClientUnseen)
+		isLikely := s == proc.ClientBusyAndReading || s == proc.ClientUnseen
+		return s == proc.ClientWaiting || isExpected && isLikely
 	}
 	// The clock must not skip to the client's timeout before the next look.
 	mayWait := func() bool {

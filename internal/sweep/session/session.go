@@ -131,7 +131,7 @@ func Open(ctx context.Context, o Options) (s *Session, err error) {
 	}
 	s = &Session{Options: o, Engine: &LazyEngine{}, spares: &spareStacks{}, ports: trial.NewPortPool(), builds: &buildCache{succeededBuildKeys: map[string]bool{}}}
 	s.jobByStack = &sync.Map{}
-	s.Warn = func(text string) { cmp.Or(o.Stack.Log, slog.Default()).Warn(text) }
+	s.Warn = func(text string) { slog.Warn(text) }
 	s.containers, s.serverImages = trial.NewContainers(s.Engine.Connect), &serverImages{resultByName: map[string]openedImage{}}
 	defer func() {
 		if err != nil {

@@ -38,7 +38,7 @@ func (l *Launcher) openOverlays(ctx context.Context) error {
 	}
 	l.overlays = &overlays{Folders: isolate.Folders{Volumes: volumes}}
 	for _, path := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(l.workFolders(), l.mountedFolders())))) {
-		if _, err := volumes.Files(isolate.VolumeOf(path)); err != nil {
+		if err := volumes.Overlay(path); err != nil {
 			l.warnOfRealWrites(path, err)
 			continue
 		}
