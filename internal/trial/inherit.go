@@ -27,7 +27,6 @@ type startup struct {
 
 // rememberStartups waits until the processes that the trial has started are idle, and keeps their startups for later trials.
 func (t *trial) rememberStartups(ctx context.Context, pace scenario.Pace) error {
-	const longestStartup = 5 * time.Second
 	s := t.system
 	isNew := func(in *target.Instance) bool {
 		_, isKnown := s.startupByInstance[in.ID]
@@ -37,19 +36,10 @@ func (t *trial) rememberStartups(ctx context.Context, pace scenario.Pace) error 
 	if !t.keepsSystem || len(started) == 0 {
 		return nil
 	}
-	(&Observed{Live: &Live{trial: t, Instances: t.instances}}).AwaitIdle(ctx, longestStartup)
-	if pace != scenario.Batch && !t.health.AnyFaultFired() {
-		if err := t.drain.AwaitFirstPoll(ctx); err != nil {
-			return err
-		}
-	}
-	if s.suspend(ctx) != nil { // these instances will start anew
-		return ctx.Err()
+	if isSuspended, err := t.suspendAfterStartup(ctx, pace); !isSuspended { // these instances will start anew
+		return err
 	}
 	defer t.proxyBoard.Resume()
-	if t.health.AnyFaultFired() {
-		return nil
-	}
 	for _, in := range started {
 		if events := t.startupEventsOf(in.ID); events != nil {
 			s.startupByInstance[in.ID] = startup{events, t.proxyBoard.CountsOf(in.ID)}
@@ -59,6 +49,27 @@ func (t *trial) rememberStartups(ctx context.Context, pace scenario.Pace) error 
 		s.stateAfterStartup, _ = t.saveState(ctx) // without it, the next trial boots
 	}
 	return nil
+}
+
+// suspendAfterStartup reports whether it has suspended the system. It gives up at once if a fault fires, so that the orders meet that fault.
+func (t *trial) suspendAfterStartup(ctx context.Context, pace scenario.Pace) (isSuspended bool, _ error) {
+	const longestStartup = 5 * time.Second
+	if !t.health.AnyFaultFired() {
+		(&Observed{Live: &Live{trial: t, Instances: t.instances}}).AwaitIdle(ctx, longestStartup)
+	}
+	if pace != scenario.Batch && !t.health.AnyFaultFired() {
+		if err := t.drain.AwaitFirstPoll(ctx); err != nil {
+			return false, err
+		}
+	}
+	if t.health.AnyFaultFired() || t.system.suspend(ctx) != nil {
+		return false, ctx.Err()
+	}
+	if t.health.AnyFaultFired() {
+		t.proxyBoard.Resume()
+		return false, nil
+	}
+	return true, nil
 }
 
 // startupEventsOf returns nil if the instance has done more than any start would, such as the work that a state had left.
@@ -91,7 +102,10 @@ func (t *trial) startupEventsOf(id faults.Instance) (events []history.Event) {
 func (t *trial) mayCarryEvent(w *history.Wire) bool {
 	kind := label.KindOf(w.Label)
 	isMessage := kind.IsPublish() || kind.MayDeliver() && w.What == history.WirePush
-	return kind == label.KindPublish || len(w.Carried()) > 0 || isMessage && t.live != nil
+	if t.live != nil {
+		return isMessage
+	}
+	return kind == label.KindPublish || len(w.Carried()) > 0
 }
 
 // takeOver makes the proxies and the processes of the standing system report to this trial.

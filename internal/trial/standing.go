@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -184,9 +183,11 @@ func (t *trial) mayHaveExpired(e history.Event) bool {
 	if e.Answer == nil || e.Answer.Outcome == history.OK {
 		return false
 	}
-	isCopy := t.route != nil && t.route.IsResent
-	hasStatus := func(status string) bool { return strings.HasPrefix(e.Answer.Status, "HTTP "+status) }
-	return hasStatus("401") || isCopy && (hasStatus("400") || hasStatus("403"))
+	statuses := []string{"HTTP 401"}
+	if t.route != nil && t.route.IsResent {
+		statuses = append(statuses, "HTTP 400", "HTTP 403")
+	}
+	return slices.Contains(statuses, e.Answer.Status)
 }
 
 // Stray says how a request in the standing system has differed from the same request in new processes.
@@ -200,7 +201,7 @@ const (
 )
 
 func (t *trial) compareFootprint(ctx context.Context, h []history.Event) (Stray, error) {
-	if t.route == nil || t.route.IsRepeated {
+	if t.route == nil {
 		return NotStrayed, nil
 	}
 	commits, err := t.commitLog.RawCommits(ctx, false)

@@ -60,8 +60,9 @@ func (b Background) BacklogAt(at time.Duration, pass Activity, outbox []string) 
 	backlog, untouched := Backlog{waiting: map[string]bool{}}, map[string]bool{}
 	for _, c := range pass.Commits {
 		for _, row := range c.Changes {
+			isOfOutbox := mayHoldOutputs(row) || slices.Contains(outbox, row.Table)
 			switch id := row.Identity(); {
-			case !mayHoldOutputs(row) && !slices.Contains(outbox, row.Table) || b.Changes[changeOf(row)] && row.Adds():
+			case !isOfOutbox || b.Changes[changeOf(row)] && row.Adds():
 			case row.Adds() && c.At < at:
 				untouched[id] = true
 			case untouched[id]:

@@ -247,8 +247,8 @@ func (f *finder) unexplainedTypes() []string {
 // findOrder looks for one route that can be repeated, or tries only the named one.
 func (f *finder) findOrder(ctx context.Context, name string) error {
 	candidates := lists.Keep(f.lessons, func(l *lesson) bool {
-		isWanted := l.judged != nil && !l.isUrgent && (name == "" || name == l.judged.Name)
-		return isWanted && l.judged.MayRepeat(l.Lesson)
+		isWanted := l.judged != nil && (name == "" || name == l.judged.Name)
+		return isWanted && !l.isUrgent && l.judged.MayRepeat(l.Lesson)
 	})
 	slices.SortStableFunc(candidates, func(a, b *lesson) int { return route.CompareAsOrders(a.judged.Route, b.judged.Route) })
 	for _, l := range candidates[:min(len(candidates), maxTriedOrders)] {

@@ -74,7 +74,8 @@ func (s state) repeatOnBoot() (trial.Options, bool) {
 }
 
 func (t Trial) isCleanPass() bool {
-	return t.hasPassed() && !t.hasViolation() && !t.TargetMisbehaved && t.Stray == trial.NotStrayed
+	isInDoubt := t.TargetMisbehaved || t.Stray != trial.NotStrayed
+	return t.hasPassed() && !t.hasViolation() && !isInDoubt
 }
 
 func (s state) repeatOnWorkingServers() (trial.Options, bool) {

@@ -29,7 +29,8 @@ func TestARouteWithOneCommitGetsACutInPlaceOfItsKill(t *testing.T) {
 		hitsCommit := func(kind faults.Kind) bool {
 			return slices.ContainsFunc(cells, func(cell plan.Cell) bool {
 				at := cell.Fault.At
-				return cell.Fault.Do == kind && at.Link.Is(faults.App) && at.Label == "commit" && at.Moment == faults.Unanswered
+				isAtCommit := at.Link.Is(faults.App) && at.Label == "commit" && at.Moment == faults.Unanswered
+				return cell.Fault.Do == kind && isAtCommit
 			})
 		}
 		if hitsCommit(faults.Kill) != c.wantsKill || !c.wantsKill && !hitsCommit(faults.Cut) {

@@ -296,7 +296,8 @@ func (s *Skipper) Check() {
 
 // IsSpoiled reports whether the trial has skipped time although the run has since turned out to need the real clock.
 func (s *Skipper) IsSpoiled() bool {
-	return s != nil && (s.hasSkipped || s.HasSkippedBefore) && s.Choice.WhyReal() != ""
+	hasSkipped := s != nil && (s.hasSkipped || s.HasSkippedBefore)
+	return hasSkipped && s.Choice.WhyReal() != ""
 }
 
 // whyLoginHasExpired returns a reason if the app turned the harness away after a skip. After a 401 or a 403,

@@ -122,29 +122,7 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, countByRol
 			in := &Instance{ID: role.Instance(i), IsPooled: slices.Contains(l.PooledRoles(s), role)}
 			in.hasGuest = manifest.ConsumerIn(l.Target.Manifest, string(role)).Key != ""
 			g.Add(in) // add it now, so that Release can free its container and its port after an error
-			if err := l.provideImage(g.ctx, in, in.ID.String()); err != nil {
-				return err
-			}
-			databaseAddr, brokerAddr, err := l.addProxies(g.Board, in, database.Of(db, in.ID.Role).Name())
-			if err != nil {
-				return err
-			}
-			in.Addresses = l.instanceAddresses(in.ID, database.Of(db, in.ID.Role).Name(), databaseAddr, brokerAddr, stream)
-			if in.Addresses.Broker.SharedURL, err = l.sharedURL(g, stream); err != nil {
-				return err
-			}
-			if err := cmp.Or(l.leadToApp(in), l.leadToDestinations(g.Board, in), l.leadToServices(g.services, in)); err != nil {
-				return err
-			}
-			if in.IsPooled {
-				if in.Addresses.Database, err = withUser(in.Addresses.Database, PoolerUser(in.ID)); err != nil {
-					return err
-				}
-			}
-			if err := l.configureInstance(in, filepath.Join(g.filesDir, in.ID.String()), logsDir); err != nil {
-				return err
-			}
-			if err := in.isolation.open(g.ctx, in.Addresses, &in.Spec); err != nil {
+			if err := l.connectInstance(in, db, stream, logsDir); err != nil {
 				return err
 			}
 		}
@@ -152,6 +130,34 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, countByRol
 	g.connectDestination(stream)
 	l.connectMocks(g.services, stream, g.OnMockRejection)
 	return nil
+}
+
+// connectInstance gives an instance of a group its image, its proxies, its addresses and its namespace.
+func (l *Launcher) connectInstance(in *Instance, db database.Database, stream broker.Stream, logsDir string) error {
+	g := in.group
+	if err := l.provideImage(g.ctx, in, in.ID.String()); err != nil {
+		return err
+	}
+	databaseAddr, brokerAddr, err := l.addProxies(g.Board, in, database.Of(db, in.ID.Role).Name())
+	if err != nil {
+		return err
+	}
+	in.Addresses = l.instanceAddresses(in.ID, database.Of(db, in.ID.Role).Name(), databaseAddr, brokerAddr, stream)
+	if in.Addresses.Broker.SharedURL, err = l.sharedURL(g, stream); err != nil {
+		return err
+	}
+	if err := cmp.Or(l.leadToApp(in), l.leadToDestinations(g.Board, in), l.leadToServices(g.services, in)); err != nil {
+		return err
+	}
+	if in.IsPooled {
+		if in.Addresses.Database, err = withUser(in.Addresses.Database, PoolerUser(in.ID)); err != nil {
+			return err
+		}
+	}
+	if err := l.configureInstance(in, filepath.Join(g.filesDir, in.ID.String()), logsDir); err != nil {
+		return err
+	}
+	return in.isolation.open(g.ctx, in.Addresses, &in.Spec)
 }
 
 // Add adds an instance that has not been started.
