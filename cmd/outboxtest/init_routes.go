@@ -118,6 +118,9 @@ func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, reques
 	if err != nil {
 		return false, err
 	}
+	if recorded != nil {
+		s.UseSchemaByApp(target, c.recorder.LastStart().SchemaByApp)
+	}
 	c.linePrinter.printLabeledLine("routes", "sending each kind of request again from the state before it, to see what it owes")
 	found, err := routes.Learn(ctx, s, target, recorded, c.app.progressMeter.CallbackForTarget(c.manifestFileName))
 	c.app.progressMeter.ClearStatusLine()

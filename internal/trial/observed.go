@@ -55,9 +55,7 @@ func (o *Observed) start(ctx context.Context, l *Live) error {
 }
 
 // Observe takes what the proxies see. They call it under their lock.
-func (o *Observed) Observe(seen wire.Observation) { o.observe(seen) }
-
-func (o *Observed) observe(seen wire.Observation) {
+func (o *Observed) Observe(seen wire.Observation) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.polls != nil && seen.Kind == wire.Request {

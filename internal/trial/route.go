@@ -119,7 +119,7 @@ func (j *Job) ObserveRequests(ctx context.Context, state *State, use Observer) e
 func (j *Job) ObserveRequestsWith(ctx context.Context, options Options, use Observer) error {
 	_, err := j.withTarget(manifest.WithoutOrders(j.launcher.Target), func(j *Job) (Outcome, error) {
 		o := &Observed{}
-		return j.runLive(ctx, options, o.observe, func(ctx context.Context, l *Live) error {
+		return j.runLive(ctx, options, o.Observe, func(ctx context.Context, l *Live) error {
 			if err := o.start(ctx, l); err != nil {
 				return err
 			}

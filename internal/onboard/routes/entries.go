@@ -28,6 +28,9 @@ func Learn(ctx context.Context, s *session.Session, t manifest.Target, recorded 
 	} else {
 		found, err = recorded.learn(ctx, r)
 	}
+	if err == nil {
+		s.KeepJobs(r)
+	}
 	return found, errors.Join(err, r.Pool.StopAddedJobs())
 }
 

@@ -34,7 +34,11 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 		UsualCommitStyle: &workload.UsualCommitStyle{}, Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}, ClockChoice: s.newClockChoice(target),
 		SharedSchema: s.watchedSchema.forTarget(target).result,
 	}
-	s.watchedSchema = watchedSchema{} // the migrations may change before the next run
+	var keptJobs []sweep.Job
+	if s.hasJobsFor(target) {
+		shared, keptJobs = s.lastRun.shared, s.lastRun.jobs
+	}
+	s.watchedSchema, s.lastRun = watchedSchema{}, lastRun{shared: shared} // the migrations may change before the next run
 	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), BaseJobCount: s.Options.JobCount, HasCapacity: s.tryReserveCapacity, Log: o.Log}
 	pool.Starts, pool.HasFixedSize = shared.StartMonitor.Status, !s.Options.CanAddJobs
 	pool.StartJob = func(ctx context.Context) (sweep.Job, func() error, error) {
@@ -53,6 +57,9 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	servers.Clock = shared.ClockChoice
 	r := sweep.New(target, o, servers, pool, start)
 	return r, r.CreateJobs(ctx, func(ctx context.Context, i int) (sweep.Job, error) {
+		if keptJobs != nil {
+			return keptJobs[i], nil
+		}
 		return s.newJob(ctx, target, s.Stacks[i], shared)
 	})
 }
@@ -151,6 +158,10 @@ func (s *Session) CheckRefusals(target targets.Target, list []faults.Fault) erro
 // EnsureServersFor gives each job the kinds of server and the settings that the target needs. A running
 // server that fits is reused.
 func (s *Session) EnsureServersFor(ctx context.Context, target targets.Target) error {
+	if s.hasJobsFor(target) {
+		return nil
+	}
+	s.lastRun = lastRun{}
 	if err := s.endSystems(); err != nil {
 		return err
 	}

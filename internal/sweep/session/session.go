@@ -104,6 +104,7 @@ type Session struct {
 	builds              *buildCache
 	pass                *sharedPass // nil unless the runs share one
 	jobByStack          *sync.Map   // the latest *trial.Job on each *stack.Stack
+	lastRun             lastRun
 	watchedRoutes       *sweep.Routes
 	secrets             *secret.Set // nil unless the runs share them
 	watchedSchema       watchedSchema
