@@ -110,7 +110,7 @@ func TestARecordingFromChromiumWorksInAFreshClone(t *testing.T) {
 	replayInFreshClone(t, dir, false) // the browser logs in again
 }
 
-func TestARecordingOnATerminalGetsACacheWithoutARestart(t *testing.T) {
+func TestARecordingOnATerminalOutlivesARestart(t *testing.T) {
 	dir, address := webshop(t)
 	x := onTerminal(t, dir, "init", "--yes", "--no-quick", "--jobs", "1", "--record", "--env", "COUNTS_IN_REDIS=1")
 	x.said.waitFor(t, address)
@@ -133,10 +133,7 @@ func TestARecordingOnATerminalGetsACacheWithoutARestart(t *testing.T) {
 		t.Errorf("init ended with %d", status)
 	}
 	t.Log(x.said.get())
-	wantPhrases(t, x.said.get(), "spoke to Redis", "outbox.requests.json")
-	if strings.Contains(x.said.get(), "The service is back") {
-		t.Error("the service was restarted")
-	}
+	wantPhrases(t, x.said.get(), "spoke to Redis", "no stream stores", "outbox.requests.json")
 	replayInFreshClone(t, dir, true)
 }
 

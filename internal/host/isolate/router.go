@@ -290,8 +290,9 @@ func (r *router) record(a Attempt) {
 	alike := 0
 	for i, earlier := range r.attempts {
 		isSameAddr := earlier.Host == a.Host && earlier.Port == a.Port
+		hasGotServer := earlier.Protocol == ProtocolUnknown && earlier.LedTo == "" && a.LedTo != ""
 		switch hasNewsOfOffer := a.Offered != ProtocolUnknown && earlier.Protocol == ProtocolUnknown && !earlier.HasDeclined; {
-		case isSameAddr && hasNewsOfOffer:
+		case isSameAddr && (hasNewsOfOffer || hasGotServer):
 			r.attempts[i] = a
 			return
 		case isSameAddr && (earlier == a || a.Protocol == ProtocolUnknown):

@@ -49,7 +49,7 @@ func (s Service) dial(ctx context.Context, dialedPort int) (net.Conn, error) {
 // forwardToService records the protocol only for an HTTP request that writes. A service that gets only lookups, or a stream that
 // begins with a GET, is owed nothing.
 func (r *router) forwardToService(a Attempt, client stream, firstBytes []byte, service Service) {
-	a.LedTo = service.Name
+	a.Protocol, a.LedTo = ProtocolUnknown, service.Name
 	r.record(a)
 	a.Protocol = ProtocolHTTP
 	r.forward(&writeSpotter{stream: client, onWrite: func() { r.record(a) }}, firstBytes, func(ctx context.Context) (net.Conn, error) {

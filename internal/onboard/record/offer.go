@@ -182,8 +182,9 @@ func (o *offer) watchLateWork(ctx context.Context) error {
 	begin := time.Now()
 	if o.showEvents(); o.player != nil {
 		show := func(line string) {
-			o.showEvents()
-			o.recorder.tell("steps", "%s", line)
+			if o.showEvents(); !o.NeedsAnotherStart() { // the next start shows the steps with all that the service needs
+				o.recorder.tell("steps", "%s", line)
+			}
 		}
 		if err := o.player.Finish(ctx, show); err != nil {
 			return cmp.Or(context.Cause(ctx), err)
