@@ -14,6 +14,9 @@ import (
 //
 // It has all small tables, even the untouched ones, because a migration may give each job's template other random ids.
 // Of a table that is large in the template it has only the changed rows.
+//
+// No statement writes the rows of a materialized view, so the content has only their checksum. A view with another checksum is
+// refreshed. If it was stale when the content was saved, it is then up to date with the restored tables.
 type Content struct {
 	// signature is the [Catalog.Signature]. If that is not the template's, the rows are written on top of the dump.
 	signature   string
@@ -28,6 +31,7 @@ type TableRows struct {
 	// Condition selects the rows that the copy replaces.
 	Condition string
 	// Chunks has the rows in the engine's own text form, and splits none. It is empty if there are none.
+	// A materialized view has its checksum as the only chunk, and none if it is not populated.
 	Chunks []string
 }
 
@@ -51,6 +55,8 @@ type CopiedTable struct {
 	// Storage changes when a statement replaces all rows without logging them.
 	Storage             string
 	IsLarge, IsUnlogged bool
+	// IsView is true for a materialized view, which never counts as large.
+	IsView bool
 	// The commit log does not show what foreign keys do to these tables when a row loses its key, and when it is updated.
 	FollowKey, FollowUpdate []string
 }
@@ -60,6 +66,7 @@ type Copier interface {
 	// View calls use with a consistent view. The commit log has all commits that the view shows.
 	View(ctx context.Context, use func(View) error) error
 	// Write deletes some rows, inserts others and sets the counters. It fires no trigger, and checks no foreign key.
+	// It then refreshes the views among the inserted.
 	Write(ctx context.Context, deleted, inserted []*TableRows, counters Counters) error
 	// Rewrite is Write for a database that is in use. It sets no counter back, and fails if it has to wait for a lock.
 	Rewrite(ctx context.Context, deleted, inserted []*TableRows, counters Counters) error
@@ -116,7 +123,10 @@ func (c *Content) Restore(ctx context.Context, db Database) (err error) {
 }
 
 func (c *Content) differenceTo(ctx context.Context, v View) (deleted, inserted []*TableRows, _ error) {
-	for _, rows := range c.rowsByTable {
+	for name, rows := range c.rowsByTable {
+		if rows.Table.IsView && v.Catalog().Tables[name] == nil { // the program that has created it does so again
+			continue
+		}
 		present, err := v.Rows(ctx, rows.Table, rows.Condition)
 		if err != nil {
 			return nil, nil, err

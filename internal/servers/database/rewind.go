@@ -6,10 +6,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 )
 
 // ErrOtherSchema means that a content does not fit the tables that a database has now.
 var ErrOtherSchema = errors.New("the schema has changed")
+
+// rewindStepTimeout ends a wait for a lock. The program that holds it is suspended, and would never release it.
+const rewindStepTimeout = 10 * time.Second
 
 // Untouched returns a copy of the template to which nothing has been written.
 type Untouched func(context.Context) (Database, error)
@@ -17,7 +21,9 @@ type Untouched func(context.Context) (Database, error)
 // Rewind gives the content to a database whose programs are running, and begins its commit log anew. They must not write meanwhile.
 // No id comes again, because a program may remember it. Only the old rows of a large table are read from the untouched copy.
 func (s *Saver) Rewind(ctx context.Context, wanted *Content, untouched Untouched) error {
-	present, err := s.Save(ctx)
+	limited, cancel := context.WithTimeout(ctx, rewindStepTimeout)
+	defer cancel()
+	present, err := s.Save(limited)
 	if err != nil {
 		return err
 	}
@@ -27,7 +33,7 @@ func (s *Saver) Rewind(ctx context.Context, wanted *Content, untouched Untouched
 	var deleted, inserted, lost []*TableRows
 	for name, t := range s.catalog.Tables {
 		now, then := present.rowsByTable[name], wanted.rowsByTable[name]
-		if now.equals(then) {
+		if now.equals(then) || t.IsView && then == nil {
 			continue
 		}
 		deleted = append(deleted, &TableRows{Table: t, Condition: fmt.Sprintf("(%s) OR (%s)", now.condition(), then.condition())})
@@ -51,6 +57,8 @@ func (s *Saver) Rewind(ctx context.Context, wanted *Content, untouched Untouched
 }
 
 func (s *Saver) rewrite(ctx context.Context, deleted, inserted []*TableRows, wanted *Content) error {
+	ctx, cancel := context.WithTimeout(ctx, rewindStepTimeout)
+	defer cancel()
 	if err := s.copier.ForgetCommits(ctx); err != nil {
 		return err
 	}
@@ -99,7 +107,7 @@ func (r *TableRows) equals(other *TableRows) bool {
 	return r.Condition == other.Condition && slices.Equal(r.Chunks, other.Chunks)
 }
 
-// WithTablesOf returns a later content of the same database, in which only the named tables have changed.
+// WithTablesOf returns a later content of the same database, in which only the named tables and the views have changed.
 func (c *Content) WithTablesOf(later *Content, sqlNames []string) *Content {
 	if c.signature != later.signature {
 		return later
@@ -107,7 +115,7 @@ func (c *Content) WithTablesOf(later *Content, sqlNames []string) *Content {
 	result := *later
 	result.rowsByTable = maps.Clone(c.rowsByTable)
 	for name, rows := range later.rowsByTable {
-		if slices.Contains(sqlNames, name) {
+		if slices.Contains(sqlNames, name) || rows.Table.IsView {
 			result.rowsByTable[name] = rows
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -87,49 +86,55 @@ func (c *copier) Counters(ctx context.Context) (database.Counters, error) {
 
 // readNextValues passes over the values that a sequence has cached, as a restart of the server does.
 func (c *copier) readNextValues(ctx context.Context) (nextValues, error) {
-	found, err := queryTexts(ctx, c.tx, "SELECT table_name, auto_increment FROM information_schema.tables WHERE table_schema = DATABASE() AND auto_increment > 0")
+	found, err := queryTexts(ctx, c.tx, "SELECT table_name, auto_increment, false FROM information_schema.tables WHERE table_schema = DATABASE() AND auto_increment > 0")
 	for _, name := range c.sequences {
-		row, queryErr := queryTexts(ctx, c.tx, "SELECT "+quoteText(name)+", next_not_cached_value FROM "+quoteName(name))
+		row, queryErr := queryTexts(ctx, c.tx, "SELECT "+quoteText(name)+", next_not_cached_value, increment < 0 FROM "+quoteName(name))
 		found, err = append(found, row...), cmp.Or(err, queryErr)
 	}
 	values := nextValues{}
 	for _, row := range found {
-		// A larger number gives the largest.
-		values[counter{table: row[0], isSequence: slices.Contains(c.sequences, row[0])}], _ = strconv.ParseInt(row[1], 10, 64)
+		n := counter{table: row[0], isSequence: slices.Contains(c.sequences, row[0]), isDescending: row[2] == "1"}
+		values[n], _ = strconv.ParseInt(row[1], 10, 64) // a larger number gives the largest
 	}
 	return values, err
 }
 
 func (c *copier) Write(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters) error {
-	return c.write(ctx, deleted, inserted, saved, func(present, wanted int64) bool { return present != wanted })
+	return c.write(ctx, deleted, inserted, saved, func(_ counter, present, wanted int64) bool { return present != wanted })
 }
 
 func (c *copier) Rewrite(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters) error {
-	const timeout = 10 * time.Second // a statement waits for the lock of a table for a day or longer
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	return c.write(ctx, deleted, inserted, saved, func(present, wanted int64) bool { return present < wanted })
+	isAhead := func(n counter, present, wanted int64) bool {
+		return present != wanted && (present > wanted) == n.isDescending
+	}
+	if err := c.write(ctx, deleted, inserted, saved, isAhead); err != nil {
+		return err
+	}
+	// An external server logs the rewrite, which must have been read before the list of commits is emptied.
+	_, err := c.db.Commits(ctx)
+	return err
 }
 
-func (c *copier) write(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters, shouldSet func(present, wanted int64) bool) error {
+func (c *copier) write(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters, shouldSet func(n counter, present, wanted int64) bool) error {
 	wanted, ok := saved.(nextValues)
 	if !ok {
 		return errors.New("the content comes from another engine")
 	}
 	var statements []string
+	isWritten := map[string]bool{}
 	for _, rows := range deleted {
-		statements = append(statements, fmt.Sprintf("DELETE FROM %s WHERE %s", rows.Table.SQLName, rows.Condition))
+		statements, isWritten[rows.Table.SQLName] = append(statements, fmt.Sprintf("DELETE FROM %s WHERE %s", rows.Table.SQLName, rows.Condition)), true
 	}
 	for _, rows := range inserted {
-		statements = append(statements, rows.Chunks...)
+		statements, isWritten[rows.Table.SQLName] = append(statements, rows.Chunks...), true
 	}
 	return c.View(ctx, func(database.View) error {
-		if err := c.runWithoutTriggers(ctx, statements); err != nil {
+		if err := c.runWithoutTriggers(ctx, isWritten, statements); err != nil {
 			return err
 		}
 		present, err := c.readNextValues(ctx)
 		for n, next := range wanted {
-			if err == nil && shouldSet(present[n], next) {
+			if err == nil && shouldSet(n, present[n], next) {
 				err = c.run(ctx, n.continueAtSQL(c.db.name, next))
 			}
 		}
@@ -137,13 +142,16 @@ func (c *copier) write(ctx context.Context, deleted, inserted []*database.TableR
 	})
 }
 
-// runWithoutTriggers drops the triggers meanwhile, because no setting turns them off.
-func (c *copier) runWithoutTriggers(ctx context.Context, statements []string) error {
-	triggers, err := queryTexts(ctx, c.tx, "SELECT trigger_name FROM information_schema.triggers WHERE trigger_schema = DATABASE() ORDER BY action_order")
+// runWithoutTriggers drops the triggers of the written tables meanwhile, because no setting turns them off. To drop any other, it would
+// have to wait for each open transaction that has read its table.
+func (c *copier) runWithoutTriggers(ctx context.Context, isWritten map[string]bool, statements []string) error {
+	triggers, err := queryTexts(ctx, c.tx, "SELECT trigger_name, event_object_table FROM information_schema.triggers WHERE trigger_schema = DATABASE() ORDER BY action_order")
 	var drops, creations []string
 	for _, row := range triggers {
-		creation, showErr := showCreate(ctx, c.tx, "TRIGGER", row[0])
-		drops, creations, err = append(drops, "DROP TRIGGER "+quoteName(row[0])), append(creations, creation...), cmp.Or(err, showErr)
+		if isWritten[quoteName(row[1])] {
+			creation, showErr := showCreate(ctx, c.tx, "TRIGGER", row[0])
+			drops, creations, err = append(drops, "DROP TRIGGER "+quoteName(row[0])), append(creations, creation...), cmp.Or(err, showErr)
+		}
 	}
 	if err != nil {
 		return err

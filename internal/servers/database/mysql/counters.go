@@ -12,10 +12,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
 
-// counter is an AUTO_INCREMENT column, or an ascending sequence of MariaDB.
+// counter is an AUTO_INCREMENT column, or a sequence of MariaDB.
 type counter struct {
-	table      string
-	isSequence bool
+	table                    string
+	isSequence, isDescending bool
 	// The counter has not yet handed out the values after last, up to max.
 	last, max int64
 }

@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // copier is a [database.Copier], and during [copier.View] also the view.
@@ -59,6 +61,9 @@ func (*copier) Literal(_, value string) string { return quoteLiteral(value) }
 
 func (c *copier) Rows(ctx context.Context, t *database.CopiedTable, condition string) (chunks []string, err error) {
 	const chunkBytes = 16 << 10
+	if t.IsView {
+		return c.checksumOf(ctx, t)
+	}
 	if c.isEmpty[t.SQLName] {
 		return nil, nil
 	}
@@ -86,22 +91,23 @@ func (c *copier) Counters(ctx context.Context) (database.Counters, error) {
 	return n, err
 }
 
-const (
-	setSequencesSQL = "SELECT setval(name::regclass, last, called) FROM unnest($1::text[], $2::bigint[], $3::bool[]) AS s (name, last, called)"
-	// advanceSequencesSQL changes only the sequences that have yet to hand out the saved value.
-	advanceSequencesSQL = setSequencesSQL + ` JOIN pg_sequence ON seqrelid = name::regclass
-		WHERE coalesce(sign(last::numeric - pg_sequence_last_value(seqrelid)) = sign(seqincrement), true)`
-)
+const setSequencesSQL = "SELECT setval(name::regclass, last, called) FROM unnest($1::text[], $2::bigint[], $3::bool[]) AS s (name, last, called)"
+
+// advanceSequencesSQL changes only the sequences that have yet to hand out the saved value.
+func advanceSequencesSQL(sequences []string) string {
+	return setSequencesSQL + " JOIN pg_sequence ON seqrelid = name::regclass, (" + countersSQL(sequences) + `) AS present (lasts),
+		LATERAL (SELECT lasts[array_position($1, name)]) AS own (now) WHERE sign(last::numeric - now) = sign(seqincrement) OR last = now AND called`
+}
 
 func (c *copier) Write(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters) error {
-	return c.write(ctx, deleted, inserted, saved, setSequencesSQL)
+	return c.write(ctx, deleted, inserted, saved, func([]string) string { return setSequencesSQL })
 }
 
 func (c *copier) Rewrite(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters) error {
 	return c.write(ctx, deleted, inserted, saved, advanceSequencesSQL)
 }
 
-func (c *copier) write(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters, sequencesSQL string) error {
+func (c *copier) write(ctx context.Context, deleted, inserted []*database.TableRows, saved database.Counters, sequencesSQL func([]string) string) error {
 	n, ok := saved.(counters)
 	if !ok {
 		return errors.New("the content comes from another engine")
@@ -114,11 +120,44 @@ func (c *copier) write(ctx context.Context, deleted, inserted []*database.TableR
 		return err
 	}
 	defer closeConn(conn)
-	statements := []string{"BEGIN READ WRITE", copySettingsSQL, "SET LOCAL session_replication_role = replica", "SET LOCAL lock_timeout = '2s'"}
-	for _, rows := range deleted {
-		statements = append(statements, fmt.Sprintf("DELETE FROM ONLY %s WHERE %s", rows.Table.SQLName, rows.Condition))
+	if _, err := conn.Exec(ctx, "BEGIN READ WRITE; "+copySettingsSQL+"; SET LOCAL session_replication_role = replica; SET LOCAL lock_timeout = '2s'"); err != nil {
+		return err
 	}
-	if _, err := conn.Exec(ctx, strings.Join(statements, "; ")); err != nil {
+	isView := func(rows *database.TableRows) bool { return rows.Table.IsView }
+	if err := replaceRows(ctx, conn, slices.DeleteFunc(slices.Clone(deleted), isView), slices.DeleteFunc(slices.Clone(inserted), isView)); err != nil {
+		return err
+	}
+	if _, err := conn.Exec(ctx, sequencesSQL(n.sequences), n.sequences, n.lastValues, n.areCalled); err != nil {
+		return err
+	}
+	if err := refreshViews(ctx, conn, lists.Keep(inserted, isView)); err != nil {
+		return err
+	}
+	_, err = conn.Exec(ctx, "COMMIT")
+	return err
+}
+
+// replicaTriggersSQL returns the statements that turn off the tables' triggers which fire even in a replica, and on again.
+const replicaTriggersSQL = `SELECT coalesce(string_agg(format('ALTER TABLE ONLY %s DISABLE TRIGGER %I;', tgrelid::regclass, tgname), ''), ''),
+		coalesce(string_agg(format('ALTER TABLE ONLY %s ENABLE %s TRIGGER %I;', tgrelid::regclass, CASE tgenabled WHEN 'A' THEN 'ALWAYS' ELSE 'REPLICA' END, tgname), ''), '')
+	FROM pg_trigger WHERE tgenabled IN ('A', 'R') AND tgrelid = ANY ($1::text[]::regclass[])`
+
+func replaceRows(ctx context.Context, conn *pgx.Conn, deleted, inserted []*database.TableRows) error {
+	var tables []string
+	for _, rows := range slices.Concat(deleted, inserted) {
+		tables = append(tables, rows.Table.SQLName)
+	}
+	if len(tables) == 0 {
+		return nil
+	}
+	var before, after string
+	if err := conn.QueryRow(ctx, replicaTriggersSQL, tables).Scan(&before, &after); err != nil {
+		return err
+	}
+	for _, rows := range deleted {
+		before += fmt.Sprintf("DELETE FROM ONLY %s WHERE %s;", rows.Table.SQLName, rows.Condition)
+	}
+	if _, err := conn.Exec(ctx, before); err != nil {
 		return err
 	}
 	for _, rows := range inserted {
@@ -127,10 +166,7 @@ func (c *copier) write(ctx context.Context, deleted, inserted []*database.TableR
 			return fmt.Errorf("fill %s: %w", rows.Table.SQLName, err)
 		}
 	}
-	if _, err := conn.Exec(ctx, sequencesSQL, n.sequences, n.lastValues, n.areCalled); err != nil {
-		return err
-	}
-	_, err = conn.Exec(ctx, "COMMIT")
+	_, err := conn.Exec(ctx, after)
 	return err
 }
 

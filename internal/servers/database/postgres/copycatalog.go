@@ -16,6 +16,8 @@ type copyCatalog struct {
 	catalog     *database.Catalog
 	sequences   []string
 	countersSQL string
+	// isPopulated has an entry for each materialized view.
+	isPopulated map[string]bool
 	// isEmpty is set only for the view that has read the catalog.
 	isEmpty map[string]bool
 }
@@ -78,10 +80,14 @@ func (c *copier) refreshCatalog(ctx context.Context) error {
 		}
 		next.catalog.Tables[t.SQLName], t.IsLarge, next.isEmpty[t.SQLName] = t, size > largeTableBytes, size == 0
 	}
-	if rows.Err() == nil {
-		c.copyCatalog, c.countersSQL = next, countersSQL(next.sequences)
+	if err := rows.Err(); err != nil {
+		return err
 	}
-	return rows.Err()
+	if err := next.addViews(ctx, c.conn); err != nil {
+		return err
+	}
+	c.copyCatalog, c.countersSQL = next, countersSQL(next.sequences)
+	return nil
 }
 
 // countersSQL reads each sequence itself, because pg_sequences does not show where one has been restarted.
