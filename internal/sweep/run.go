@@ -119,6 +119,7 @@ type Run struct {
 	routes           routeState
 	realWaits        realWaits
 	memories         memories
+	leftovers        leftovers
 	places           *placeSearch // nil unless a person waits for the result
 	skippedTime      atomic.Int64 // a time.Duration
 	declinesByItself atomic.Bool  // see [gate.Question.DeclinesByItself]

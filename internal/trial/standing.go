@@ -9,8 +9,10 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // This file decides whether a trial can run in the job's standing system, and whether it leaves one.
@@ -49,17 +51,20 @@ func (j *Job) EndSystem() error {
 
 func (t *trial) isOfRoutes() bool { return t.route != nil || t.live != nil }
 
-// canShareSystem is false for a scenario that changes its servers, or needs them set up in a way of its own.
 func (t *trial) canShareSystem(j *Job) bool {
-	m, s := j.launcher.Target, t.scenario
 	if t.options.System == BootAndEnd || j.standing.failureCount >= maxRewindFailures {
 		return false
 	}
 	isMeasured := t.options.Origins != nil || t.watcher != nil
+	return !isMeasured && CanShareSystem(j.launcher.Target, t.scenario)
+}
+
+// CanShareSystem is false for a scenario that changes its servers, or needs them set up in a way of its own.
+func CanShareSystem(m targets.Target, s scenario.Scenario) bool {
 	hasOwnSetup := !hasPlainSetup(s) || s.Watch != "" || len(s.PoisonOrders()) > 0
-	hasRunsOfItsOwn := m.Relay.Every > 0 || m.Relay.Debezium.IsSet() || j.launcher.UsesEngine()
+	hasRunsOfItsOwn := m.Relay.Every > 0 || m.Relay.Debezium.IsSet() || (&target.Launcher{Target: m}).UsesEngine()
 	actsOnServer := slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Do.Traits().ActsOn == faults.AServer })
-	return !slices.Contains([]bool{isMeasured, hasOwnSetup, hasRunsOfItsOwn, actsOnServer}, true)
+	return !slices.Contains([]bool{hasOwnSetup, hasRunsOfItsOwn, actsOnServer}, true)
 }
 
 // takeSystem returns the standing system, suspended and with the trial's state. Otherwise it ends that system, and returns nil.
@@ -105,17 +110,22 @@ func (s *system) mustStartAnew(t *trial, id faults.Instance) bool {
 }
 
 func (t *trial) isAimedAtStartup(id faults.Instance, of startup) bool {
-	if t.scenario.Pace == scenario.Batch && id.Is(faults.Relay) {
+	return IsAimedAtStartup(t.scenario, id, of.counts.HasPassed)
+}
+
+// IsAimedAtStartup reports whether the scenario needs the instance to start. The function says which points its startup passes.
+func IsAimedAtStartup(s scenario.Scenario, id faults.Instance, isInStartup func(faults.Point) bool) bool {
+	if s.Pace == scenario.Batch && id.Is(faults.Relay) {
 		return true
 	}
-	for _, f := range t.scenario.Faults {
+	for _, f := range s.Faults {
 		points := slices.Clone(f.Drop)
 		for _, p := range []*faults.Point{f.At, f.Until} {
 			if p != nil {
 				points = append(points, *p)
 			}
 		}
-		if slices.ContainsFunc(points, of.counts.HasPassed) {
+		if slices.ContainsFunc(points, isInStartup) {
 			return true
 		}
 	}
@@ -159,20 +169,25 @@ func (t *trial) findStray(ctx context.Context, h []history.Event) (Stray, error)
 	if slices.ContainsFunc(h, t.mayHaveExpired) {
 		return Refused, nil
 	}
+	return FindStray(h, t.route, func() ([]route.Commit, error) { return t.commitLog.RawCommits(ctx, false) })
+}
+
+// FindStray is the part of [trial.findStray] that needs no server. The route may be nil.
+func FindStray(h []history.Event, r *route.Route, readCommits func() ([]route.Commit, error)) (Stray, error) {
 	var call *history.Call
 	for _, e := range h {
 		switch {
 		case call == nil:
 			call = e.Call
 		case e.Fault != nil && e.Fault.What == history.FaultFired && history.RoleOf(e.Fault.On) == faults.App:
-			return NotStrayed, nil
+			return compareFootprint(h, r, e.At, readCommits)
 		case e.Answer == nil || e.Answer.Order != call.Order:
 		case call.Op != history.OpPlace:
 			return NotStrayed, nil
 		case e.Answer.Outcome != history.OK:
 			return Refused, nil
 		default:
-			return t.compareFootprint(ctx, h)
+			return compareFootprint(h, r, route.NoAnswer, readCommits)
 		}
 	}
 	return NotStrayed, nil
@@ -195,17 +210,23 @@ type Stray int
 
 // These constants are the values of [Stray].
 const (
-	NotStrayed Stray = iota
-	Refused          // the app has not taken it
-	DidLess          // the app has taken it, and left out some of its changes
+	NotStrayed  Stray = iota
+	Refused           // the app has not taken it
+	DidLess           // the app has taken it, and left out some of its changes
+	MetLeftover       // a process has sent an event of an earlier trial again
 )
 
-func (t *trial) compareFootprint(ctx context.Context, h []history.Event) (Stray, error) {
-	if t.route == nil {
+// compareFootprint looks only at what came before a fault of the app. Without one, faultAt is [route.NoAnswer].
+func compareFootprint(h []history.Event, r *route.Route, faultAt time.Duration, readCommits func() ([]route.Commit, error)) (Stray, error) {
+	if r == nil {
 		return NotStrayed, nil
 	}
-	commits, err := t.commitLog.RawCommits(ctx, false)
-	if err != nil || t.route.IsRepeatedBy(ledger.CallsIn(h)[0], commits) {
+	call, isAsLearned := ledger.CallsIn(h)[0], r.IsRepeatedBy
+	if faultAt != route.NoAnswer {
+		call.AnsweredAt, isAsLearned = faultAt, r.IsBegunBy
+	}
+	commits, err := readCommits()
+	if err != nil || isAsLearned(call, commits) {
 		return NotStrayed, err
 	}
 	return DidLess, nil

@@ -46,14 +46,15 @@ type Decision struct {
 // MaxTries is how often in a row a trial is attempted while the servers fail.
 const MaxTries = 3
 
-// Decide returns the next step for a scenario that has had these trials. Each reason but [ServersFailed] and [Declined] repeats it at most once.
+// Decide returns the next step for a scenario that has had these trials. Each reason repeats it at most once, but for [ServersFailed],
+// [Declined] and [StandingControl].
 func Decide(q Question, trials []Trial) Decision {
 	if len(trials) == 0 {
 		return Decision{Step: Execute, Scenario: q.Scenario, Options: q.fastOptions()}
 	}
 	s := state{q, trials, trials[len(trials)-1]}
-	if s.last.Reason == StandingControl { // it has another scenario, so nothing repeats it
-		return s.conclude(len(trials) - 2)
+	if s.last.Reason == StandingControl { // it has another scenario, so no rule repeats it
+		return s.decideAfterControl()
 	}
 	for _, r := range rules() {
 		if r.reason != ServersFailed && r.reason != Declined && s.hasRepeatedFor(r.reason) {
@@ -73,6 +74,16 @@ type state struct {
 	Question
 	trials []Trial
 	last   Trial
+}
+
+// decideAfterControl repeats a control that has passed. The boot's fault may have ended the process that remembers the request, or
+// have kept the request from it, so only the second control is sure to meet that memory.
+func (s state) decideAfterControl() Decision {
+	first := slices.IndexFunc(s.trials, func(t Trial) bool { return t.Reason == StandingControl })
+	if first == len(s.trials)-1 && s.last.isJudged() && !s.isRemembered() {
+		return Decision{Step: Execute, Scenario: s.scenarioFor(StandingControl), Options: s.last.Options, Reason: StandingControl}
+	}
+	return s.conclude(first - 1)
 }
 
 func (s state) hasRepeatedFor(reasons ...Reason) bool {

@@ -194,7 +194,7 @@ func (t Trial) hasReachedLimit() bool {
 	return slices.ContainsFunc(t.History, func(e history.Event) bool { return e.Drain != nil && e.Drain.AtLimit })
 }
 
-// repeatWithoutFaults tells a race from a process that remembers the request, which the boot has just sent it once.
+// repeatWithoutFaults tells a race from a process that remembers the request.
 func (s state) repeatWithoutFaults() (trial.Options, bool) {
 	i := s.failureInStandingSystem()
 	if i < 0 || s.last.hasFailed() || !s.last.isJudged() {

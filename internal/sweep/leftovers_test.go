@@ -1,0 +1,46 @@
+package sweep
+
+import (
+	"testing"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/trial"
+)
+
+func outcomeWith(fault faults.Kind, outboxRows int, eventIDs ...string) trial.Outcome {
+	log, commits := history.Ledger{Name: history.LedgerLog, Final: true}, history.Ledger{Name: history.LedgerCommits, Final: true}
+	for _, id := range eventIDs {
+		log.Log = append(log.Log, history.Message{Order: "o1", EventID: id})
+	}
+	for range outboxRows {
+		commits.Commits = append(commits.Commits, history.Commit{Rows: []history.Changed{{Kind: history.ChangeInsert, Table: "outbox", Orders: []string{"o1"}}}})
+	}
+	return trial.Outcome{IsFromStandingSystem: true, History: []history.Event{
+		{Kind: history.KindTrial, Trial: &history.Trial{Outbox: []string{"outbox"}}},
+		{Kind: history.KindFault, Fault: &history.Fault{What: history.FaultFired, Do: string(fault)}},
+		{Kind: history.KindLedger, Ledger: &log}, {Kind: history.KindLedger, Ledger: &commits},
+	}}
+}
+
+func TestAnEarlierEventWithoutARowIsALeftover(t *testing.T) {
+	cut, kill, booted := outcomeWith(faults.Cut, 1, "a"), outcomeWith(faults.Kill, 1, "a"), outcomeWith(faults.Kill, 0, "a")
+	booted.IsFromStandingSystem = false
+	for name, c := range map[string]struct {
+		first, second trial.Outcome
+		want          bool
+	}{
+		"it has no row":                {cut, outcomeWith(faults.Kill, 0, "a"), true},
+		"it comes beside the new one":  {cut, outcomeWith(faults.Kill, 1, "a", "b"), true},
+		"the request gives the id":     {cut, outcomeWith(faults.Kill, 1, "a"), false},
+		"each row has two events":      {outcomeWith(faults.Cut, 1, "a", "b"), outcomeWith(faults.Kill, 1, "a", "b"), false},
+		"a new event has no row":       {cut, outcomeWith(faults.Kill, 0, "b"), false},
+		"no process outlived an error": {kill, outcomeWith(faults.Kill, 0, "a"), false},
+		"a boot lies between":          {cut, booted, false},
+	} {
+		var l leftovers
+		if l.observe(0, c.first) || l.observe(1, c.second) || l.observe(0, c.second) != c.want {
+			t.Errorf("%s: want %v, and only for the second trial of the same job", name, c.want)
+		}
+	}
+}
