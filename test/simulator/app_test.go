@@ -31,7 +31,7 @@ func insert(db *conn, rows ...history.Changed) bool {
 			if row.Table == "orders" {
 				db.orders = append(db.orders, history.Row{Order: row.Orders[0]})
 			} else {
-				db.rows = append(db.rows, &outboxRow{order: row.Orders[0]})
+				db.store(&outboxRow{order: row.Orders[0]})
 			}
 		}
 		db.commit(ordersLedger|pendingLedger, rows...)

@@ -69,7 +69,7 @@ func (c *consumer) handle(e *entry) bool {
 
 // applyWithRetries reports whether the consumer is done with the message.
 func (c *consumer) applyWithRetries(e *entry) bool {
-	for attempt, pause := 1, pauseAfterError; !c.apply(e); attempt, pause = attempt+1, min(2*pause, c.RetryPause) {
+	for attempt, pause := 1, pauseAfterError; !c.applyUnlessKnown(e); attempt, pause = attempt+1, min(2*pause, c.RetryPause) {
 		if givesUp := c.Bug == ConsumerGivesUp && attempt == c.Attempts; givesUp || c.RetryPause == 0 {
 			return givesUp
 		}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
-	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -33,7 +32,8 @@ func planQuickRun(t *testing.T, bug Bug, dir string) *quickRun {
 	if err != nil {
 		t.Fatal(err)
 	}
-	job := &Job{Outbox: d.Outbox, Target: target, Clock: &trial.ClockChoice{}, OnTrial: func([]history.Event, error) { r.trialCount++ }}
+	job := &Job{Outbox: d.Outbox, Target: target, Clock: &trial.ClockChoice{}, OnTrial: func(trial.Outcome, error) { r.trialCount++ }}
+	t.Cleanup(func() { _ = job.EndSystem() })
 	o := sweep.Options{Orders: 3, Quick: true, Faults: []faults.Kind{faults.Kill, faults.Cut}, MaxChainLength: 32, SkipShrinking: true, OutputDir: dir, Log: slog.New(slog.DiscardHandler)}
 	r.Run = sweep.New(target, o, sweep.Servers{Broker: d.Broker, Clock: job.Clock, TempDir: dir}, &sweep.Pool{Jobs: []sweep.Job{job}}, time.Now())
 	if err := r.Recorder.RecordRuns(t.Context(), plan.RunStepwise); err != nil {

@@ -24,10 +24,13 @@ type Job struct {
 	Outbox Outbox
 	Target targets.Target
 	Clock  *trial.ClockChoice
-	// OnTrial is told of each history.
-	OnTrial func([]history.Event, error)
+	// OnTrial is told of each trial.
+	OnTrial func(trial.Outcome, error)
 	// NewRequest is needed only for the trials of routes.
 	NewRequest func(*route.Route) *request
+
+	// standing is the world that the last trial has left running, or nil.
+	standing *world
 }
 
 // WhyNotApplicable says which part of a scenario the model lacks, or returns "".
@@ -43,15 +46,14 @@ func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
 	return ""
 }
 
-// EndSystem implements [sweep.Job].
-func (*Job) EndSystem() error { return nil }
-
 // Execute plays one trial.
 func (j *Job) Execute(_ context.Context, s scenario.Scenario, baseline *history.Baseline, o trial.Options) (trial.Outcome, error) {
-	t, target := &playedTrial{options: o, world: newWorld(j.Outbox)}, j.Target
-	if t.canSkip = !o.RealClock && j.Clock.WhyReal() == ""; o.Route != nil {
-		target = o.Route.Target(target)
+	target, next := j.Target, newWorld(j.Outbox)
+	if next.canSkip = !o.RealClock && j.Clock.WhyReal() == ""; o.Route != nil {
+		target, next.request = o.Route.Target(target), j.NewRequest(o.Route.Route)
 	}
+	t := &playedTrial{options: o, world: next, keepsSystem: o.System != trial.BootAndEnd && trial.CanShareSystem(target, s)}
+	isInStandingSystem := j.takeSystem(t, s)
 	t.leases.IsStrict = o.KeepsLeases
 	limits := trial.LimitsFor(target, s, o)
 	head := &history.Trial{
@@ -62,18 +64,26 @@ func (j *Job) Execute(_ context.Context, s scenario.Scenario, baseline *history.
 		head.Called = []history.Destination{{Server: faults.DestinationNamed(hookName), Kind: brokers.HTTP}}
 	}
 	if o.Route != nil {
-		t.useRoute(j.NewRequest(o.Route.Route), target, head)
+		t.useRoute(target, head)
 	}
 	trial.WriteScenarioToHeader(head, s)
 	t.record(history.Event{Kind: history.KindTrial, Trial: head})
+	t.inheritStartups()
 	if played := t.playSegments(s.All()); o.ShouldRunSegment != nil {
 		s = s.Made(played)
+	}
+	if t.keepsSystem = t.keepsSystem && t.suspendForNextTrial(); t.keepsSystem {
+		j.standing = t.world
 	}
 	t.finish(s)
 	trial.WriteScenarioToHeader(head, s)
 	head.Orders = append(head.Orders, t.extraOrders...)
-	j.OnTrial(t.events, t.err)
-	return trial.Outcome{History: t.events, PlayedScenario: s, DrainedSegmentCount: t.drainedCount, WasEventPassedOver: t.wasEventPassedOver}, t.err
+	out := trial.Outcome{History: t.events, PlayedScenario: s, DrainedSegmentCount: t.drainedCount, WasEventPassedOver: t.wasEventPassedOver}
+	if out.IsFromStandingSystem = isInStandingSystem; isInStandingSystem {
+		out.Stray = t.findStray()
+	}
+	j.OnTrial(out, t.err)
+	return out, t.err
 }
 
 // playedTrial does to a world what package trial does to real processes.
@@ -84,6 +94,8 @@ type playedTrial struct {
 	extraOrders        []string
 	drainedCount       int
 	wasEventPassedOver bool
+	keepsSystem        bool
+	isAtRest           bool
 	err                error
 }
 
@@ -108,6 +120,7 @@ func (t *playedTrial) playSegments(all []scenario.Segment) (played []scenario.Se
 		t.record(history.Event{Kind: history.KindProblem, Problem: last.Why})
 	}
 	t.record(history.Event{Kind: history.KindDrain, Drain: &last.Drain})
+	t.isAtRest = (last.IsComplete || last.Drain.Basis == history.BasisPendingZero) && last.Drain.Restless == ""
 	return played
 }
 
@@ -121,8 +134,10 @@ func (t *playedTrial) playSegment(index int, s scenario.Segment) {
 	if t.start(faults.Consumer); index > 0 {
 		t.record(history.Event{Kind: history.KindSegment, Segment: index})
 	}
-	t.arm(s.Faults)
-	t.awaitApp()
+	t.arm(s.Faults, index == 0)
+	if t.awaitApp(); index == 0 && t.keepsSystem {
+		t.rememberStartups(s.Pace)
+	}
 	awaitsPoll := !s.Pace.PilesUpOrders() && (t.options.WaitForFirstPoll || !t.fold.Limits.HasFaults)
 	for since := t.now; awaitsPoll && !t.fold.Pace().HasFirstPollPassed(since, t.now); {
 		t.passTime()
@@ -142,12 +157,7 @@ func (w *world) awaitApp() {
 }
 
 func (w *world) place(o scenario.Order) {
-	w.call(history.Call{Order: o.Order, Customer: o.Customer, Operation: w.operation}, func(t *thread) bool {
-		if w.request != nil {
-			return w.request.serve(t, w.request.steps())
-		}
-		return placeOrder(t, o.Order)
-	})
+	w.call(history.Call{Order: o.Order, Customer: o.Customer, Operation: w.operation}, func(t *thread) bool { return serveOrder(t, o.Order) })
 }
 
 // call lets the app serve a request, and waits for its answer or its death.
@@ -202,13 +212,19 @@ func (w *world) forceRedeliveryIfDue() {
 	}
 }
 
-// finish stops everything, and reads the ledgers for the last time.
-func (w *world) finish(s scenario.Scenario) {
-	w.recordLedger(history.Ledger{Name: history.LedgerBackends})
+func (w *world) end() {
 	for _, role := range faults.Roles() {
 		w.kill(role)
 	}
 	w.stopThreads(func(*thread) bool { return true })
+}
+
+// finish stops everything unless the system stands, and reads the ledgers for the last time.
+func (t *playedTrial) finish(s scenario.Scenario) {
+	w := t.world
+	if w.recordLedger(history.Ledger{Name: history.LedgerBackends}); !t.keepsSystem {
+		w.end()
+	}
 	for i, f := range s.AllFaults() {
 		if i >= len(w.faults) || !w.faults[i].hasFired {
 			w.record(history.Event{Kind: history.KindFault, Fault: &history.Fault{Index: i, What: history.FaultNotFired, Text: f.String(), Why: "its point did not pass"}})

@@ -16,7 +16,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
@@ -40,6 +39,7 @@ type draw struct {
 	CellSeed uint64
 	// OnlyCell is a text that each cell's name must contain.
 	OnlyCell string
+	Sharing
 }
 
 func drawRun(t *rapid.T) draw {
@@ -102,7 +102,7 @@ func (d draw) judge(ctx context.Context, dir string, newRun func(targets.Target,
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	o := sweep.Options{Orders: 3, Quick: true, Faults: []faults.Kind{faults.Kill, faults.Cut}, MaxChainLength: 32, OutputDir: dir, Log: slog.New(slog.DiscardHandler)}
+	o := sweep.Options{Orders: 3, Quick: true, Faults: []faults.Kind{faults.Kill, faults.Cut}, MaxChainLength: d.maxChainLength(), OutputDir: dir, Log: slog.New(slog.DiscardHandler)}
 	if d.HasOneOrder {
 		o.Orders, o.Quick = 1, false
 	}
@@ -156,9 +156,11 @@ func (d draw) chooseCells(ctx context.Context, run *sweep.Run) ([]plan.Cell, err
 		return nil, err
 	}
 	cells, err := run.Plan(ctx)
+	cells = slices.DeleteFunc(cells, func(c plan.Cell) bool { return new(Job).WhyNotApplicable(c.Scenario) != "" })
+	first := d.firstCellsOf(cells, d.CellSeed)
 	cells = slices.DeleteFunc(cells, func(c plan.Cell) bool {
 		isOfOtherRole := d.Bug != NoBug && !c.Fault.At.Link.Is(d.Bug.symptom().role)
-		return new(Job).WhyNotApplicable(c.Scenario) != "" || isOfOtherRole || !strings.Contains(c.String(), d.OnlyCell)
+		return isOfOtherRole || !strings.Contains(c.String(), d.OnlyCell)
 	})
 	if err == nil && len(cells) == 0 && d.OnlyCell != "" {
 		return nil, fmt.Errorf("no cell's name contains %q", d.OnlyCell)
@@ -168,9 +170,21 @@ func (d draw) chooseCells(ctx context.Context, run *sweep.Run) ([]plan.Cell, err
 		cells = cells[:min(len(cells), cellsOfCorrectOutbox)]
 	}
 	if d.Bug != GivesUp && d.Bug != ConsumerGivesUp { // the outages are the costly cells, and no other bug needs them
-		slices.SortStableFunc(cells, func(a, b plan.Cell) int { return cmp.Compare(a.OutageTime(), b.OutageTime()) })
+		slices.SortStableFunc(cells, func(a, b plan.Cell) int { return cmp.Compare(costOfOutage(a.Fault), costOfOutage(b.Fault)) })
 	}
-	return cells, err
+	return append(first, cells...), err
+}
+
+func costOfOutage(f faults.Fault) time.Duration {
+	switch {
+	case f.Do != faults.Cut:
+		return 0
+	case f.Lasts == faults.TheFirstRetries:
+		return faults.ForMost
+	case f.Lasts != "":
+		return forEver
+	}
+	return f.For
 }
 
 func failureOf(t triage.Trial) verdict {
@@ -199,18 +213,18 @@ func verdictOf(run *sweep.Run) verdict {
 }
 
 // simulate judges a draw in virtual time. The function onTrial may be nil.
-func (d draw) simulate(ctx context.Context, dir string, onTrial func([]history.Event)) (verdict, error) {
+func (d draw) simulate(ctx context.Context, dir string, onTrial func(trial.Outcome)) (verdict, error) {
 	var trialErr error
+	job := &Job{Outbox: d.Outbox, Clock: &trial.ClockChoice{}, OnTrial: func(out trial.Outcome, err error) {
+		if trialErr = cmp.Or(trialErr, err); onTrial != nil {
+			onTrial(out)
+		}
+	}}
 	v, err := d.judge(ctx, dir, func(target targets.Target, o sweep.Options) (*sweep.Run, error) {
-		job := &Job{Outbox: d.Outbox, Target: target, Clock: &trial.ClockChoice{}, OnTrial: func(h []history.Event, err error) {
-			if trialErr = cmp.Or(trialErr, err); onTrial != nil {
-				onTrial(h)
-			}
-		}}
-		if d.Machine.HasRealClock {
+		if job.Target = target; d.Machine.HasRealClock {
 			job.Clock.UseRealClock("the draw asks for it")
 		}
 		return sweep.New(target, o, sweep.Servers{Broker: d.Broker, Clock: job.Clock, TempDir: dir}, &sweep.Pool{Jobs: []sweep.Job{job}}, time.Now()), nil
 	})
-	return v, cmp.Or(trialErr, err)
+	return v, cmp.Or(trialErr, err, job.EndSystem())
 }

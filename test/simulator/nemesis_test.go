@@ -22,11 +22,22 @@ type armedFault struct {
 	hasFired, isCancelled bool
 }
 
-func (w *world) arm(list []faults.Fault) {
+// arm counts the exchanges of a later segment from its beginning. Those of the first include an inherited startup.
+func (w *world) arm(list []faults.Fault, isFirstSegment bool) {
 	for _, f := range list {
-		link := faults.Role(f.At.Link.Role).Instance(0).To(f.At.Link.Server)
-		w.faults = append(w.faults, &armedFault{Fault: f, index: len(w.faults), n: f.At.N + w.countByName[exchangeName{link.String(), f.At.Label}]})
+		armed := &armedFault{Fault: f, index: len(w.faults), n: f.At.N}
+		if w.faults = append(w.faults, armed); !isFirstSegment {
+			armed.n += w.countByName[nameAt(*f.At)]
+		}
 	}
+}
+
+func nameAt(p faults.Point) exchangeName {
+	return exchangeName{faults.Role(p.Link.Role).Instance(0).To(p.Link.Server).String(), p.Label}
+}
+
+func (n *nemesis) hasFiredFault() bool {
+	return slices.ContainsFunc(n.faults, func(f *armedFault) bool { return f.hasFired })
 }
 
 func (n *nemesis) disarm() {
@@ -102,6 +113,9 @@ type process struct {
 	conns     []*conn
 	isReady   bool
 	publishes int
+	// cache and cursor are what the process remembers.
+	cache  map[string]bool
+	cursor int
 }
 
 func (w *world) recordProcess(p *process, change history.Process) {
@@ -114,7 +128,7 @@ func (w *world) start(role faults.Role) {
 	if w.processes[role] != nil {
 		return
 	}
-	p := &process{instance: role.Instance(0)}
+	p := &process{instance: role.Instance(0), cache: map[string]bool{}}
 	w.processes[role] = p
 	w.recordProcess(p, history.Process{What: history.ProcessStarted, HasReadyRule: role == faults.App})
 	w.spawn(p, func(t *thread) {

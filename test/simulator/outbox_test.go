@@ -38,6 +38,7 @@ type Outbox struct {
 	RetryPause      time.Duration
 	HasPendingQuery bool
 	Background      Background
+	Memory          Memory
 	Machine         Machine
 }
 

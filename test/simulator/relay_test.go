@@ -10,7 +10,10 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
+
+const cacheKey = "cache"
 
 type relay struct {
 	*thread
@@ -24,7 +27,7 @@ func runRelay(t *thread) {
 		t.spawn(t.owner, sendHeartbeats)
 	}
 	if t.Background.CacheTime > 0 {
-		t.expiryByKey["cache"] = t.serviceTime() + t.Background.CacheTime
+		t.expiryByKey[cacheKey] = t.serviceTime() + t.Background.CacheTime
 	}
 	for pause := t.Poll; ; t.sleep(pause) {
 		switch {
@@ -119,8 +122,8 @@ func (r *relay) isDue(row *outboxRow) bool {
 }
 
 func (r *relay) takeBatch() (batch []*outboxRow, ok bool) {
-	for _, row := range r.rows {
-		if len(batch) < r.Batch && r.isDue(row) {
+	for i, row := range r.rows {
+		if len(batch) < r.Batch && r.numberOf(i) > r.owner.cursor && r.isDue(row) {
 			batch = append(batch, row)
 		}
 	}
@@ -178,7 +181,12 @@ func (r *relay) relayRow(row *outboxRow) bool {
 	if r.Bug == MarksBeforePublish {
 		return mark() && r.publish(row)
 	}
-	return r.publish(row) && mark()
+	if !r.publish(row) {
+		r.retryLater(row)
+		return false
+	}
+	defer r.moveCursor()
+	return mark()
 }
 
 // release gives the rest of a batch back. Its first row has failed.
@@ -192,15 +200,16 @@ func (r *relay) release(rest []*outboxRow) {
 }
 
 func (r *relay) publish(row *outboxRow) bool {
-	if q := r.request; q != nil {
+	if row.item != nil {
+		q := row.item.request
 		return q.send(r.broker, row.item) && (!q.service.SendsTwice || q.send(r.broker, row.item))
 	}
-	id := "event-of-" + row.order
+	id := fmt.Sprintf("event-%d-of-%s", row.id, row.order)
 	if r.Bug == ResendsWithNewIDs && row.isSent {
 		id += "-" + strconv.Itoa(len(r.stream))
 	}
 	return r.broker.exchange(history.Wire{Label: "publish", Route: "orders", Order: row.order, EventID: id}, func(reply *history.Wire) {
-		reply.Write, reply.Position = true, uint64(len(r.stream)+1)
+		reply.Write, reply.Position = true, r.nextPosition()
 		r.stream = append(r.stream, &entry{Message: history.Message{Position: reply.Position, Order: row.order, EventID: id, Content: row.order}})
 		r.changed |= logLedger | backlogLedger
 	})
@@ -212,6 +221,7 @@ func (r *relay) update(purpose string, rows []*outboxRow, set func(*outboxRow)) 
 		verb = "delete "
 	}
 	return r.db.query(statement{label: verb + r.outboxTable(), purpose: purpose}, func() int {
+		rows = lists.Keep(rows, func(row *outboxRow) bool { return slices.Contains(r.rows, row) }) // the others are of an earlier trial
 		for _, row := range rows {
 			set(row)
 		}

@@ -23,6 +23,8 @@ type request struct {
 	Route
 	service Service
 	items   []*item
+	// rewindCount is that of the [world].
+	rewindCount int
 	// learned is nil in the lesson.
 	learned     *route.Route
 	attribution *route.Attribution
@@ -32,6 +34,7 @@ type request struct {
 
 // item is a business row with its output.
 type item struct {
+	request                           *request
 	index                             int
 	table, id                         string
 	isCommitted, isStored, hasArrived bool
@@ -46,17 +49,29 @@ func (s Service) newRequest(index int, learned *route.Route) *request {
 			table += i
 		}
 		name := []string{"orders", "tokens", "payments", "parcels", "refunds"}[table]
-		r.items = append(r.items, &item{index: i, table: name, id: r.id(name, i, r.Change == outboxrow.Insert && r.Storage != OnlyJob)})
+		r.items = append(r.items, &item{request: r, index: i, table: name})
 	}
+	r.chooseIDs(0)
 	return r
+}
+
+func (r *request) chooseIDs(rewindCount int) {
+	r.rewindCount = rewindCount
+	for _, it := range r.items {
+		it.id = r.id(it.table, it.index, r.Change == outboxrow.Insert && r.Storage != OnlyJob)
+	}
 }
 
 func (r *request) id(table string, n int, isNew bool) string {
 	isNewInLesson := isNew && r.learned == nil && r.service.IDs != SmallIDs
 	sum := sha256.Sum256(fmt.Append(nil, r.service.Seed, table, isNewInLesson))
+	if isNew && r.service.IDs != SmallIDs {
+		const mostRowsOfTrial = 10
+		n += mostRowsOfTrial * r.rewindCount
+	}
 	switch {
 	case r.service.IDs == UUIDs:
-		return fmt.Sprintf("%x-742b-40de-944b-%x%02d", sum[:4], sum[4:9], n)
+		return fmt.Sprintf("%x-742b-40de-944b-%x%04d", sum[:4], sum[4:8], n)
 	case r.service.IDs == SerialIDs && isNewInLesson:
 		return fmt.Sprintf("1%03d%03d%02d", sum[0], sum[1], n)
 	}
@@ -150,6 +165,7 @@ func (w *world) outboxTable() string {
 type step struct {
 	rows                   []outboxrow.Change
 	changes, stores, sends []*item
+	isPreparation          bool
 }
 
 func (r *request) limiterStep() step {
@@ -162,7 +178,7 @@ func (r *request) steps() (steps []step) {
 	}
 	prepared := []outboxrow.Change{r.newRow("users", 0), r.newRow("profiles", 0, "user_id", r.userID()), r.newRow("memberships", 0, "user_id", r.userID())}
 	for rows := range slices.Chunk(prepared[:r.Preparations], 1) {
-		steps = append(steps, step{rows: rows})
+		steps = append(steps, step{rows: rows, isPreparation: true})
 	}
 	for i, items := range slices.Collect(slices.Chunk(r.items, r.ItemsPerCommit)) {
 		bug := r.Bug
@@ -221,7 +237,8 @@ func (s step) commit(db *conn) bool {
 			it.isCommitted = true
 		}
 		for _, it := range s.stores {
-			it.isStored, db.rows = true, append(db.rows, &outboxRow{item: it})
+			it.isStored = true
+			db.store(&outboxRow{item: it})
 		}
 		db.commitRaw(ordersLedger|pendingLedger, s.rows...)
 		return 0

@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -32,16 +33,19 @@ type serviceRun struct {
 	service Service
 	routes  []*trial.Route
 	cells   []plan.Cell
-	// last is the request of the latest trial.
-	last *request
+	job     *Job
+	// last is the request of the latest trial. The gate may choose an earlier one.
+	last            *request
+	requestByHeader map[*history.Trial]*request
 }
 
-func (s Service) plan(ctx context.Context, dir string) (*serviceRun, error) {
+// plan returns a run whose job the caller must end. The function onTrial may be nil.
+func (s Service) plan(ctx context.Context, dir string, onTrial func(trial.Outcome)) (*serviceRun, error) {
 	target, err := loadManifestOfRoutes()
 	if err != nil {
 		return nil, err
 	}
-	run, names := &serviceRun{service: s}, []string{}
+	run, names := &serviceRun{service: s, requestByHeader: map[*history.Trial]*request{}}, []string{}
 	for i := range s.Routes {
 		learned, err := s.learn(i)
 		if err != nil {
@@ -50,12 +54,18 @@ func (s Service) plan(ctx context.Context, dir string) (*serviceRun, error) {
 		learned.Name = fmt.Sprint("POST /", i)
 		run.routes, names = append(run.routes, &trial.Route{Route: learned}), append(names, plan.RouteRun(plan.TargetShape{}, learned.Name).Name)
 	}
-	job := &Job{Outbox: s.Outbox, Target: target.WithDefaults(), Clock: &trial.ClockChoice{}, OnTrial: func([]history.Event, error) {}, NewRequest: run.newRequest}
+	job := &Job{Outbox: s.Outbox, Target: target.WithDefaults(), Clock: &trial.ClockChoice{}, NewRequest: run.newRequest}
+	run.job, job.OnTrial = job, func(out trial.Outcome, _ error) {
+		if run.requestByHeader[out.History[0].Trial] = run.last; onTrial != nil {
+			onTrial(out)
+		}
+	}
 	o := sweep.Options{Orders: 3, Quick: true, Faults: []faults.Kind{faults.Kill, faults.Cut}, SkipShrinking: true, OutputDir: dir, Log: slog.New(slog.DiscardHandler)}
+	o.MaxChainLength = s.maxChainLength()
 	run.Run = sweep.New(job.Target, o, sweep.Servers{Broker: s.Broker, Clock: job.Clock, TempDir: dir}, &sweep.Pool{Jobs: []sweep.Job{job}}, time.Now())
 	run.UseRoutes(sweep.Routes{Judged: run.routes})
 	if err := run.Recorder.RecordRuns(ctx, names...); err != nil {
-		return nil, err
+		return nil, errors.Join(err, job.EndSystem())
 	}
 	run.cells, err = run.Plan(ctx)
 	run.cells = lists.Keep(run.cells, func(c plan.Cell) bool { return job.WhyNotApplicable(c.Scenario) == "" })
@@ -85,7 +95,8 @@ func (run *serviceRun) judgeRoute(ctx context.Context, index int) (violated []st
 		if err != nil {
 			return nil, err
 		}
-		switch got, want := failureOf(t), run.last.harm(); {
+		switch got, want := failureOf(t), run.requestByHeader[t.History[0].Trial].harm(); {
+		case t.HasUnprovenFailure && bug != NoRouteBug: // the bug has met a connection that an earlier cell had cut
 		case t.AllFaultsFired() && t.Judgement.Verdict == properties.UnknownResult:
 			return nil, fmt.Errorf("the verdict is unknown: %s: %s", c, t.WhyUnknown())
 		case !slices.Equal(slices.Sorted(slices.Values(got.Violated)), want):
@@ -100,10 +111,11 @@ func (run *serviceRun) judgeRoute(ctx context.Context, index int) (violated []st
 // judgeRoutes returns the shapes of the routes, each with its verdict. A wrong or unknown verdict is an error.
 func (s Service) judgeRoutes(ctx context.Context, dir string) (reached []string, _ error) {
 	defer func() { _ = os.RemoveAll(dir) }()
-	run, err := s.plan(ctx, dir)
+	run, err := s.plan(ctx, dir, nil)
 	if err != nil {
 		return nil, err
 	}
+	defer func() { _ = run.job.EndSystem() }()
 	for i, r := range s.Routes {
 		violated, err := run.judgeRoute(ctx, i)
 		if err == nil && (r.Bug == NoRouteBug) != (violated == nil) {
@@ -172,9 +184,10 @@ func TestASimulatedDualWriteAfterThreeCommitsFails(t *testing.T) {
 
 func TestASimulatedLaterGhostGetsItsCause(t *testing.T) {
 	for bug, want := range map[RouteBug]string{SendsBeforeCommit: "published-uncommitted", RowBeforeCommit: "row-without-order"} {
-		run, err := serviceWithInvitation(bug, 2).plan(t.Context(), t.TempDir())
+		run, err := serviceWithInvitation(bug, 2).plan(t.Context(), t.TempDir(), nil)
 		if err == nil {
 			err = run.RunCells(t.Context(), "sweep", lists.Keep(run.cells, func(c plan.Cell) bool { return c.Fault.At.Link.Is(faults.App) }))
+			err = errors.Join(err, run.job.EndSystem())
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -45,7 +45,7 @@ func (c *conn) publishRaw(it *item, m manifest.Message) bool {
 		}
 	}
 	return c.exchange(history.Wire{Label: "publish", Route: m.Topic, Order: e.Order, EventID: e.EventID}, func(reply *history.Wire) {
-		e.Position, e.raw.At, it.hasArrived = uint64(len(*log)+1), c.now, true
+		e.Position, e.raw.At, it.hasArrived = c.nextPosition(), c.now, true
 		reply.Write, reply.Position = true, e.Position
 		*log, r.seen.Sent = append(*log, e), append(r.seen.Sent, e.raw)
 		c.changed |= ordersLedger | logLedger | backlogLedger
@@ -98,8 +98,9 @@ func (w *world) hasWork() bool {
 }
 
 // useRoute takes the target that the route has made for itself.
-func (w *world) useRoute(r *request, t targets.Target, head *history.Trial) {
-	w.request, w.HasPendingQuery = r, r.learned.CountsPending
+func (w *world) useRoute(t targets.Target, head *history.Trial) {
+	r := w.request
+	w.HasPendingQuery = r.learned.CountsPending
 	w.operation = &history.Operation{Name: history.OpPlace, Order: onlyCall, Query: t.Committed, Events: t.Operations[history.OpPlace].Events, MustCommit: true}
 	head.OrderTable, head.Pending, head.LearnedOutbox = r.learned.First.Table, r.learned.CountsPending, r.learned.Outbox
 	if head.Consumers = nil; len(r.learned.Effects) > 0 {

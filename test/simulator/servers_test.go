@@ -17,6 +17,10 @@ type servers struct {
 	outputs []*outputCount
 	commits []history.Commit
 
+	// lastID and lastPosition are those of the outbox's sequence and of the broker's log.
+	lastID       int
+	lastPosition uint64
+
 	stream        []*entry
 	hasSubscriber bool
 	// Only a route has mails and deliveries.
@@ -34,6 +38,7 @@ type servers struct {
 }
 
 type outboxRow struct {
+	id int
 	// The row of a route has an item in place of an order.
 	order    string
 	item     *item
@@ -41,6 +46,16 @@ type outboxRow struct {
 	attempts int
 	// claimedUntil is [forEver] for a claim that stores no time.
 	claimedUntil time.Duration
+}
+
+func (s *servers) store(row *outboxRow) {
+	s.lastID++
+	row.id, s.rows = s.lastID, append(s.rows, row)
+}
+
+func (s *servers) nextPosition() uint64 {
+	s.lastPosition++
+	return s.lastPosition
 }
 
 type entry struct {

@@ -23,6 +23,7 @@ type Service struct {
 	IDs        IDs
 	// Seed chooses the small numbers, and the order of the cells.
 	Seed uint64
+	Sharing
 }
 
 // IDs says which keys the rows have.

@@ -11,7 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 )
 
-// world is one trial: its clocks, its threads, its servers and its history.
+// world is one boot: its clocks, its threads, its servers, and the history of its latest trial.
 type world struct {
 	Outbox
 	servers
@@ -35,6 +35,10 @@ type world struct {
 	processes   map[faults.Role]*process
 	connCount   int
 	countByName map[exchangeName]int
+
+	// rewindCount is part of each new id, so that none comes again.
+	rewindCount   int
+	startupByRole map[faults.Role]startup
 }
 
 func newWorld(o Outbox) *world {
@@ -42,7 +46,7 @@ func newWorld(o Outbox) *world {
 	return &world{
 		Outbox: o, events: make([]history.Event, 0, usualEventCount), fold: outlook.New(nil), now: time.Millisecond,
 		servers: servers{expiryByKey: map[string]time.Duration{}, realExpiryByKey: map[string]time.Duration{}, changed: allLedgers}, nemesis: nemesis{isCutOff: map[faults.Link]bool{}},
-		processes: map[faults.Role]*process{}, countByName: map[exchangeName]int{},
+		processes: map[faults.Role]*process{}, countByName: map[exchangeName]int{}, startupByRole: map[faults.Role]startup{},
 	}
 }
 

@@ -1,0 +1,174 @@
+package simulator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Sharing says what the cells of a run have in common.
+type Sharing struct {
+	// BootsForEachCell is --chain 1.
+	BootsForEachCell bool
+	// FirstCellCount is how many cells of any role come before those that look for a bug, and leave their traces in memory.
+	FirstCellCount int
+}
+
+func (s Sharing) maxChainLength() int {
+	if s.BootsForEachCell {
+		return 1
+	}
+	return 32
+}
+
+func (s Sharing) firstCellsOf(all []plan.Cell, seed uint64) (first []plan.Cell) {
+	all = lists.Keep(all, func(c plan.Cell) bool { return !c.Fault.Lasts.AwaitsRetries() }) // those are the costly ones
+	for _, i := range rand.New(rand.NewPCG(seed, 1)).Perm(len(all))[:min(len(all), s.FirstCellCount)] {
+		first = append(first, all[i])
+	}
+	return first
+}
+
+// verdictsByRoute runs each route's cells until one fails. It takes those of the role whose faults show the bug.
+func (s Service) verdictsByRoute(ctx context.Context, dir string, onTrial func(trial.Outcome)) (verdicts []verdict, _ error) {
+	run, err := s.plan(ctx, dir, onTrial)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = run.job.EndSystem() }()
+	for i, r := range s.Routes {
+		all := lists.Keep(run.cells, func(c plan.Cell) bool { return c.Scenario.Route == run.routes[i].Name })
+		if len(all) == 0 {
+			return nil, fmt.Errorf("route %d is not judged: %q", i, run.Result().Why)
+		}
+		v := verdict{Verdict: properties.Pass}
+		for _, c := range append(s.firstCellsOf(all, s.Seed), lists.Keep(all, func(c plan.Cell) bool { return c.Fault.At.Link.Is(r.Bug.role()) })...) {
+			t, err := run.Worker(0).ExecuteCell(ctx, c)
+			if err != nil {
+				return nil, err
+			}
+			if t.Judgement.Verdict == properties.Fail {
+				v = failureOf(t)
+				break
+			}
+			if t.AllFaultsFired() && t.Judgement.Verdict == properties.UnknownResult {
+				v.Verdict, v.Evidence = properties.UnknownResult, append(v.Evidence, c.String(), t.WhyUnknown())
+			}
+		}
+		verdicts = append(verdicts, v)
+	}
+	return verdicts, nil
+}
+
+// comparison counts what the draws have reached.
+type comparison struct {
+	dir         string
+	countByName map[string]int
+}
+
+func (c comparison) countTrial(out trial.Outcome) {
+	name := "boots"
+	if out.IsFromStandingSystem {
+		name = map[trial.Stray]string{trial.NotStrayed: "standing trials", trial.Refused: "refused requests", trial.DidLess: "requests that did less"}[out.Stray]
+	}
+	c.countByName[name]++
+}
+
+// compare returns an error if a verdict differs.
+func (c comparison) compare(run func(bootsForEachCell bool, onTrial func(trial.Outcome)) ([]verdict, error)) error {
+	defer func() { _ = os.RemoveAll(c.dir) }()
+	standing, standingErr := run(false, c.countTrial)
+	_ = os.RemoveAll(c.dir) // a run begins with the cells that failed in the last one
+	booted, bootErr := run(true, func(out trial.Outcome) {
+		if out.IsFromStandingSystem {
+			standingErr = errors.New("a trial has not booted")
+		}
+	})
+	if err := errors.Join(standingErr, bootErr); err != nil {
+		return err
+	}
+	if !slices.EqualFunc(standing, booted, func(a, b verdict) bool { return a.Verdict == b.Verdict }) {
+		return fmt.Errorf("the standing system says\n%+v\nand a boot for each cell\n%+v", standing, booted)
+	}
+	for _, v := range standing {
+		c.countByName[string(v.Verdict)]++
+	}
+	return nil
+}
+
+func (c comparison) compareOutbox(ctx context.Context, d draw) error {
+	return c.compare(func(bootsForEachCell bool, onTrial func(trial.Outcome)) ([]verdict, error) {
+		d.BootsForEachCell = bootsForEachCell
+		v, err := d.simulate(ctx, c.dir, onTrial)
+		return []verdict{v}, err
+	})
+}
+
+func (c comparison) compareService(ctx context.Context, s Service) error {
+	return c.compare(func(bootsForEachCell bool, onTrial func(trial.Outcome)) ([]verdict, error) {
+		s.BootsForEachCell = bootsForEachCell
+		return s.verdictsByRoute(ctx, c.dir, onTrial)
+	})
+}
+
+func TestTheStandingSystemGivesTheVerdictsOfABootForEachCell(t *testing.T) {
+	c := comparison{t.TempDir(), map[string]int{}}
+	setDrawCount(t, *outboxCount/3)
+	rapid.Check(t, func(rt *rapid.T) {
+		sharing := Sharing{FirstCellCount: rapid.IntRange(2, 5).Draw(rt, "first cells")}
+		if drawChance(rt, "has orders", 2) {
+			d := drawRun(rt)
+			d.Sharing, d.Memory = sharing, drawMemory(rt, d.Bug)
+			if err := c.compareOutbox(t.Context(), d); err != nil {
+				rt.Fatalf("%v\n%+v", err, d)
+			}
+			return
+		}
+		s := DrawService(rt)
+		s.Sharing, s.Memory = sharing, drawMemory(rt, NoBug)
+		if err := c.compareService(t.Context(), s); err != nil {
+			rt.Fatalf("%v\n%+v", err, s)
+		}
+	})
+	t.Logf("the draws have had %v", c.countByName)
+	for _, name := range []string{"boots", "standing trials", "refused requests", "requests that did less", string(properties.Pass), string(properties.Fail)} {
+		if c.countByName[name] == 0 {
+			t.Errorf("no draw has had %q", name)
+		}
+	}
+}
+
+// Each of these services has had another verdict in the standing system.
+func TestWhatAProcessRemembersChangesNoVerdict(t *testing.T) {
+	plain := Route{Bug: NoRouteBug, Storage: InOutbox, Change: history.ChangeUpdate, Items: 1, ItemsPerCommit: 1, Limiter: NoLimiter, Audit: Nowhere, Handler: InsertsRow}
+	mail := plain
+	mail.Preparations, mail.Limiter, mail.Audit, mail.IsMail, mail.Fields = 3, LimitsThisRoute, WithItems, true, Fields{HasEventID: true, HasUser: true, HasTenant: true}
+	for name, c := range map[string]struct {
+		route  Route
+		memory Memory
+	}{
+		"a kill wipes the consumer's cache": {plain, Memory{HasConsumerCache: true}},
+		"a retry outlives its cell":         {mail, Memory{RetryDelay: 5 * time.Second}},
+	} {
+		for seed := range uint64(10) {
+			s := Service{Outbox: ordinaryDraw().Outbox, Table: "outbox", IDs: SmallIDs, Routes: []Route{c.route}, Seed: seed}
+			s.Poll, s.MaxBackoff, s.Memory, s.FirstCellCount = 200*time.Millisecond, 200*time.Millisecond, c.memory, 5
+			if err := (comparison{t.TempDir(), map[string]int{}}).compareService(t.Context(), s); err != nil {
+				t.Errorf("%s, in the order %d: %v", name, seed, err)
+			}
+		}
+	}
+}
