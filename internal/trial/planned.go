@@ -6,7 +6,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// PlannedStarts returns how many processes of each role a trial of the scenario starts, if every fault fires and no
+// PlannedStarts returns how many processes of each role a trial of the scenario starts on a boot, if every fault fires and no
 // process exits by itself.
 func PlannedStarts(t targets.Target, s scenario.Scenario) map[faults.Role]int {
 	instances, starts := InstanceCountByRole(t, s), map[faults.Role]int{}
@@ -18,6 +18,15 @@ func PlannedStarts(t targets.Target, s scenario.Scenario) map[faults.Role]int {
 	if t.Relay.Debezium.IsSet() { // its first deployment
 		starts[faults.Relay]++
 	}
+	for role, n := range PlannedRestarts(t, s) {
+		starts[role] += n
+	}
+	return starts
+}
+
+// PlannedRestarts is [PlannedStarts] for a trial in a standing system.
+func PlannedRestarts(t targets.Target, s scenario.Scenario) map[faults.Role]int {
+	instances, starts := InstanceCountByRole(t, s), map[faults.Role]int{}
 	for _, segment := range s.Segments {
 		if segment.Pace == scenario.Batch {
 			starts[faults.Relay] += instances[targets.RoleRelay]

@@ -15,7 +15,7 @@ import (
 
 // costs holds what each part of a trial takes.
 type costs struct {
-	// setup is the cost of a trial's database and stream, and of the last reading of the ledgers.
+	// setup is the cost of a trial's database and stream, and of the last reading of the ledgers. It also stands for a rewind.
 	setup cost
 	// startByRole holds the time until a process is ready, and the processor time of its whole life in a short trial.
 	startByRole map[faults.Role]cost
@@ -76,19 +76,24 @@ type costModel struct {
 
 // predict returns the cost of a scenario's trial on a machine with enough processors, and how many processes of the
 // target it starts. Each silence in the scenario makes the trial wait for silenceTime.
-func (m costModel) predict(s scenario.Scenario, silenceTime time.Duration) (total cost, starts int) {
+func (m costModel) predict(s scenario.Scenario, silenceTime time.Duration, boots bool) (total cost, starts int) {
 	placed, aborted := s.Orders()
 	orders := len(placed) + len(aborted)
 	total = m.setup
 	var firstStart time.Duration // the first processes of all roles start at the same time
-	instances := trial.InstanceCountByRole(m.target, s)
-	for role, n := range trial.PlannedStarts(m.target, s) {
+	planned, instances := trial.PlannedRestarts(m.target, s), map[string]int{}
+	if boots {
+		planned, instances = trial.PlannedStarts(m.target, s), trial.InstanceCountByRole(m.target, s)
+	}
+	for role, n := range planned {
 		if n == 0 {
 			continue
 		}
 		one, restarts := m.startByRole[role.Base()], n-instances[string(role)]
 		total = total.plus(cost{time.Duration(restarts) * one.wall, time.Duration(n) * (one.processor + m.serving)})
-		firstStart = max(firstStart, one.wall)
+		if boots {
+			firstStart = max(firstStart, one.wall)
+		}
 		if role != faults.Consumer || !m.target.HasBuiltinConsumer() { // otherwise the harness plays the role
 			starts += n
 		}

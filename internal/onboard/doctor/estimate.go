@@ -49,6 +49,7 @@ type plannedRun struct {
 	trials              [][]plan.Cell
 	getsSecondFaults    func(plan.Cell) bool
 	isQuick, usesChains bool
+	standing            standing
 }
 
 // estimate adds up the predicted costs of a run's trials, and spreads them over the jobs and the processors.
@@ -57,8 +58,12 @@ func (m costModel) estimate(p plannedRun, jobs Jobs, processors int) *Estimate {
 	e := &Estimate{Cells: len(cells), Trials: len(p.trials)}
 	var total cost
 	hasStalled := map[faults.Link]bool{}
+	isStanding := false
 	add := func(s scenario.Scenario) time.Duration {
-		c, starts := m.predict(s, m.silenceTime(s, hasStalled))
+		isKept := p.standing.isKeptBy(m.target, s)
+		boots := !isStanding || !isKept || p.standing.needsBoot(s)
+		c, starts := m.predict(s, m.silenceTime(s, hasStalled), boots)
+		isStanding = isKept
 		total, e.Starts = total.plus(c), e.Starts+starts
 		return c.wall
 	}
@@ -87,6 +92,12 @@ func (m costModel) estimate(p plannedRun, jobs Jobs, processors int) *Estimate {
 	rest := total.minus(firstRecording)
 	e.Jobs = jobs.reached(rest, processors, len(trials))
 	rest.processor += time.Duration(e.Jobs-1) * m.job.processor
+	if p.standing.isKeptBy(m.target, scenario.Scenario{}) { // each further job that gets a trial boots a system of its own
+		boot, starts := m.predict(scenario.Scenario{}, 0, true)
+		for range min(e.Jobs, len(trials)) - 1 {
+			rest, e.Starts = rest.plus(boot), e.Starts+starts
+		}
+	}
 	before, busy := m.job.wall+firstRecording.wall, rest.processor/time.Duration(min(processors, e.Jobs))
 	e.Processor = m.job.processor + firstRecording.processor + rest.processor
 	e.Least = before + max(rest.wall/time.Duration(e.Jobs), e.Longest)

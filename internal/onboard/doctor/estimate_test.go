@@ -51,6 +51,36 @@ func TestEstimateCountsTheStartsOfThePlannedTrials(t *testing.T) {
 	}
 }
 
+func TestEstimateBootsOnlyWhereNoSystemStands(t *testing.T) {
+	at := func(label string, n int) *faults.Point {
+		return &faults.Point{Link: faults.App.Instance(0).To(faults.Postgres), Label: label, N: n, Moment: faults.Before}
+	}
+	exchange := func(label string) history.Event {
+		return history.Event{Wire: &history.Wire{Link: "app.0/postgres", What: history.WireReply, Label: label, N: 1}}
+	}
+	recording := []history.Event{exchange("connect"), {Call: &history.Call{}}, exchange("commit")}
+	cut := faults.Fault{At: at("commit", 1), Do: faults.Cut}
+	for name, c := range map[string]struct {
+		middle          faults.Fault
+		recording       []history.Event
+		jobs, appStarts int
+	}{
+		"cuts":                   {cut, recording, 1, 1},
+		"a kill":                 {faults.Fault{At: cut.At, Do: faults.Kill}, recording, 1, 2},
+		"a fault of the startup": {faults.Fault{At: at("connect", 1), Do: faults.Cut}, recording, 1, 2},
+		"a later connection":     {faults.Fault{At: at("connect", 2), Do: faults.Cut}, recording, 1, 1},
+		"two jobs":               {cut, recording, 2, 2},
+		"a reader of the log":    {cut, append(slices.Clone(recording), exchange("start_replication")), 1, 3},
+	} {
+		p := planOf([]plan.Cell{cellWith(cut)}, []plan.Cell{cellWith(c.middle)}, []plan.Cell{cellWith(cut)})
+		p.standing = standingOf(c.recording)
+		e := slowStarter().estimate(p, Jobs{Count: c.jobs}, 2)
+		if e.Starts != c.appStarts || e.Processor != time.Duration(c.appStarts)*20*time.Second {
+			t.Errorf("%s: got %+v, want %d starts of the app", name, *e, c.appStarts)
+		}
+	}
+}
+
 func TestEstimateIsLimitedByWhatIsScarce(t *testing.T) {
 	cuts := slices.Repeat([][]plan.Cell{{cellWith(faults.Fault{Do: faults.Cut})}}, 8)
 	outage := []plan.Cell{cellWith(faults.Fault{Do: faults.Cut, For: 50 * time.Second})}

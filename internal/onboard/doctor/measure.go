@@ -54,6 +54,9 @@ func (x *examiner) estimateBothDepths(r *sweep.Run) {
 	estimate := func(quick bool) *Estimate {
 		r.Options.Quick = quick
 		planned := plannedRun{faultFreeRuns: r.FaultFreeRuns(), trials: r.PlannedTrials(), isQuick: quick, usesChains: r.Options.MaxChainLength > 1}
+		if r.SystemUse() == trial.ReuseSystem && len(r.Recorder.Recordings) > 0 {
+			planned.standing = standingOf(r.Recorder.Recordings[0].History)
+		}
 		planned.getsSecondFaults = r.NewSecondFaults(slices.Concat(planned.trials...)).GetsSecondFaults
 		return model.estimate(planned, jobs, runtime.GOMAXPROCS(0))
 	}
