@@ -46,6 +46,12 @@ func (l *leftovers) observe(job int, out trial.Outcome) (isFound bool) {
 	return isFound
 }
 
+// hasUnsentGhost reports whether an outbox row has no order, and no event has gone out. A relay's cursor may have passed over it.
+func hasUnsentGhost(h []history.Event) bool {
+	hasOrder := slices.ContainsFunc(h, func(e history.Event) bool { return e.Ledger != nil && len(e.Ledger.Committed) > 0 })
+	return !hasOrder && len(eventIDsIn(h)) == 0 && countOutboxRows(history.NewView(h)) > 0
+}
+
 func mayLeaveRetry(e history.Event) bool {
 	return e.Fault != nil && e.Fault.What == history.FaultFired && e.Fault.Do != string(faults.Kill)
 }

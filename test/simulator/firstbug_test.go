@@ -101,8 +101,8 @@ func TestSimulatedChainsBlameTheSameCellsAsSeparateTrials(t *testing.T) {
 		if len(want) < 2 || !slices.Equal(got, want) || !slices.IsSorted(done) {
 			t.Errorf("%s: chains blame %q, and separate trials %q; the progress was %v", bug, got, want, done)
 		}
-		// Each loss ends its chain, and one more trial proves each cause. Duplicates share a chain.
-		most := map[Bug]int{MarksBeforePublish: 9, AcksBeforeEffect: 5, NoDeduplication: 5, LeaseNeverEnds: 4}[bug]
+		// Each loss ends its chain, and one more trial proves each cause. Duplicates share a chain. A boot repeats what a standing system shows first.
+		most := map[Bug]int{MarksBeforePublish: 9, AcksBeforeEffect: 6, NoDeduplication: 6, LeaseNeverEnds: 5}[bug]
 		if chained.trialCount > most {
 			t.Errorf("%s: the chains took %d trials, want at most %d", bug, chained.trialCount, most)
 		}
