@@ -156,19 +156,19 @@ func TestWhatAProcessRemembersChangesNoVerdict(t *testing.T) {
 	plain := Route{Bug: NoRouteBug, Storage: InOutbox, Change: history.ChangeUpdate, Items: 1, ItemsPerCommit: 1, Limiter: NoLimiter, Audit: Nowhere, Handler: InsertsRow}
 	mail := plain
 	mail.Preparations, mail.Limiter, mail.Audit, mail.IsMail, mail.Fields = 3, LimitsThisRoute, WithItems, true, Fields{HasEventID: true, HasUser: true, HasTenant: true}
-	ghost, dualWrite := plain, plain
-	ghost.Bug, dualWrite.Bug, dualWrite.Preparations = RowBeforeCommit, RowAfterCommit, 1
+	ghost := plain
+	ghost.Bug, ghost.Handler = RowBeforeCommit, IgnoresEvent
 	for name, c := range map[string]struct {
 		route  Route
 		memory Memory
 	}{
 		"a kill wipes the consumer's cache": {plain, Memory{HasConsumerCache: true}},
 		"a cursor hides a ghost":            {ghost, Memory{Cursor: CursorOnCount}},
-		"a cache moves the commits":         {dualWrite, Memory{AppCache: SkipsPreparations}},
 		"a retry outlives its cell":         {mail, Memory{RetryDelay: 5 * time.Second}},
 	} {
 		for seed := range uint64(5) {
 			s := Service{Outbox: ordinaryDraw().Outbox, Table: "outbox", IDs: SmallIDs, Routes: []Route{c.route}, Seed: seed}
+			s.Lease, s.LeaseTime, s.DeletesSentRows = LeaseInRow, 30*time.Second, true
 			s.Poll, s.MaxBackoff, s.Memory, s.FirstCellCount = 200*time.Millisecond, 200*time.Millisecond, c.memory, 5
 			if err := (comparison{t.TempDir(), map[string]int{}}).compareService(t.Context(), s); err != nil {
 				t.Errorf("%s, in the order %d: %v", name, seed, err)

@@ -1,6 +1,7 @@
 package route
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -39,4 +40,20 @@ func TestARequestThatACacheHasShortenedIsNoRepeat(t *testing.T) {
 	r := &Route{footprint: Background{}.ChangesOf(call, recorded)}
 	wantEqual(t, "the same commits", r.IsRepeatedBy(call, recorded.Commits), true)
 	wantEqual(t, "one commit less", r.IsRepeatedBy(call, recorded.Commits[1:]), false)
+}
+
+func TestACallThatSkipsAnEarlyChangeHasNotBegunAsLearned(t *testing.T) {
+	commitsOf := func(tables ...string) (commits []Commit) {
+		for _, table := range tables {
+			commits = append(commits, commitOf(time.Second, faults.App, rowOf(outboxrow.Insert, table, "1")))
+		}
+		return commits
+	}
+	call := Call{AnsweredAt: time.Minute}
+	r := Route{footprint: Background{}.ChangesOf(call, Activity{Commits: commitsOf("users", "orders", "outbox")})}
+	for tables, want := range map[string]bool{"": true, "users": true, "users orders": true, "orders": false, "users outbox": false} {
+		if got := r.IsBegunBy(call, commitsOf(strings.Fields(tables)...)); got != want {
+			t.Errorf("%q: got %v", tables, got)
+		}
+	}
 }
