@@ -81,8 +81,10 @@ func serveOrder(t *thread, order string) (isServed bool) {
 
 func (c AppCache) shorten(steps []step) []step {
 	return slices.DeleteFunc(steps, func(s step) bool {
-		isOnlyOutput := len(s.changes) == 0 && len(s.sends)+len(s.stores) > 0
-		return c == SkipsPreparations && s.isPreparation || c == SkipsOutputs && isOnlyOutput
+		if c == SkipsOutputs {
+			return len(s.changes) == 0 && len(s.sends)+len(s.stores) > 0
+		}
+		return c == SkipsPreparations && s.isPreparation
 	})
 }
 

@@ -124,7 +124,7 @@ func (c comparison) compareService(ctx context.Context, s Service) error {
 	})
 }
 
-func TestTheStandingSystemGivesTheVerdictsOfABootForEachCell(t *testing.T) {
+func TestASimulatedStandingSystemGivesTheVerdictsOfABootForEachCell(t *testing.T) {
 	c := comparison{t.TempDir(), map[string]int{}}
 	setDrawCount(t, *outboxCount/3)
 	rapid.Check(t, func(rt *rapid.T) {
@@ -152,7 +152,7 @@ func TestTheStandingSystemGivesTheVerdictsOfABootForEachCell(t *testing.T) {
 }
 
 // Each of these memories could give a route another verdict in the standing system.
-func TestWhatAProcessRemembersChangesNoVerdict(t *testing.T) {
+func TestASimulatedMemoryChangesNoVerdict(t *testing.T) {
 	plain := Route{Bug: NoRouteBug, Storage: InOutbox, Change: history.ChangeUpdate, Items: 1, ItemsPerCommit: 1, Limiter: NoLimiter, Audit: Nowhere, Handler: InsertsRow}
 	mail := plain
 	mail.Preparations, mail.Limiter, mail.Audit, mail.IsMail, mail.Fields = 3, LimitsThisRoute, WithItems, true, Fields{HasEventID: true, HasUser: true, HasTenant: true}
