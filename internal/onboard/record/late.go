@@ -42,10 +42,25 @@ func (o *offer) supplyWhileWaiting(ctx context.Context, a isolate.Attempt) {
 		r.last.whyRestart = why
 		return
 	}
-	if time.Since(begin) > time.Second {
-		r.last.slowServer = why
+	if d := r.Destination(); d.Kind != oldKind && !d.MayBeCache { // a cache and a receiver start at once
+		r.last.noteWait(why, time.Since(begin))
 	}
-	r.tell(service.LabelSupplied, "%s", why)
+	if r.last.whyRestart == "" {
+		r.tell(service.LabelSupplied, "%s", why)
+	}
+}
+
+// noteWait takes the time for which a connection has waited for its server. A request whose client has given up meanwhile may have
+// lost its event without a sign, so the next start gets it again.
+func (e *offerEnd) noteWait(why string, took time.Duration) {
+	const shortestTimeout = time.Second
+	switch {
+	case took < shortestTimeout:
+	case e.seen.arePortsKnown.Load():
+		e.whyRestart = why + " That server was slow to start, and a request may not have waited."
+	default:
+		e.slowServer = why
+	}
 }
 
 // addServerFor changes the draft, and returns what was seen, or "".
