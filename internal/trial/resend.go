@@ -50,7 +50,7 @@ func (s *sender) observe(o wire.Observation) {
 	if s == nil {
 		return
 	}
-	if s.Observed.observe(o); o.Link.Server != faults.Postgres && !o.Link.Is(faults.Consumer) {
+	if s.Observe(o); o.Link.Server != faults.Postgres && !o.Link.Is(faults.Consumer) {
 		s.trial.recorder.ObserveCall(faults.App, o)
 	}
 }
