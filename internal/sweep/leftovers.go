@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"maps"
 	"slices"
 	"sync"
 
@@ -13,37 +14,53 @@ import (
 // It is safe for concurrent use.
 type leftovers struct {
 	mu sync.Mutex
-	// byJob has the events that a standing system may send again, each by its id and with the yield of its trial.
-	byJob map[int]map[string]yield
+	// byJob has the events that a standing system may send again, by their route and their id, each with the yield of its trial.
+	byJob map[int]map[string]map[string]yield
+	// usualByRoute has the yield of the first trial without a fault.
+	usualByRoute map[string]yield
 }
 
 // yield is how many events a trial has sent for how many outbox rows.
 type yield struct{ events, rows int }
 
+func (y yield) exceeds(other yield) bool { return y.events*other.rows > other.events*y.rows }
+
 // observe takes each trial of a job, and reports whether it has an earlier one's event. An id may come again because it is made from
-// the request, so the trial must also have more events than its own rows account for.
+// the request, so the trial must also have more events than its own rows account for. Another route's event has no id to go by.
 func (l *leftovers) observe(job int, out trial.Outcome) (isFound bool) {
+	v, ids := history.NewView(out.History), eventIDsIn(out.History)
+	route, now := v.Trial.Route, yield{len(ids), countOutboxRows(v)}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.byJob == nil {
-		l.byJob = map[int]map[string]yield{}
+		l.byJob, l.usualByRoute = map[int]map[string]map[string]yield{}, map[string]yield{}
 	}
 	if !out.IsFromStandingSystem || l.byJob[job] == nil {
-		l.byJob[job] = map[string]yield{}
+		l.byJob[job] = map[string]map[string]yield{}
 	}
-	earlier, mayRetry := l.byJob[job], slices.ContainsFunc(out.History, mayLeaveRetry)
-	if len(earlier) == 0 && !mayRetry {
-		return false
+	earlier := l.byJob[job]
+	for other := range earlier {
+		isFound = isFound || other != route && now.exceeds(l.usualByRoute[route])
 	}
-	ids := eventIDsIn(out.History)
-	now := yield{len(ids), countOutboxRows(history.NewView(out.History))}
 	for id := range ids {
-		then, isKnown := earlier[id]
-		if isFound = isFound || now.events*then.rows > then.events*now.rows; mayRetry && !isKnown {
-			earlier[id] = now
-		}
+		isFound = isFound || now.exceeds(earlier[route][id])
+	}
+	if len(v.FiredFaults) == 0 && l.usualByRoute[route].events == 0 {
+		l.usualByRoute[route] = now
+	}
+	if len(ids) > 0 && slices.ContainsFunc(v.FiredFaults, mayLeaveRetry) {
+		earlier[route] = withEvents(earlier[route], ids, now)
 	}
 	return isFound
+}
+
+func withEvents(known map[string]yield, ids map[string]bool, y yield) map[string]yield {
+	result := map[string]yield{}
+	for id := range ids {
+		result[id] = y
+	}
+	maps.Copy(result, known)
+	return result
 }
 
 // hasUnsentGhost reports whether an outbox row has no order, and no event has gone out. A relay's cursor may have passed over it.
@@ -52,9 +69,7 @@ func hasUnsentGhost(h []history.Event) bool {
 	return !hasOrder && len(eventIDsIn(h)) == 0 && countOutboxRows(history.NewView(h)) > 0
 }
 
-func mayLeaveRetry(e history.Event) bool {
-	return e.Fault != nil && e.Fault.What == history.FaultFired && e.Fault.Do != string(faults.Kill)
-}
+func mayLeaveRetry(fired *history.Event) bool { return fired.Fault.Do != string(faults.Kill) }
 
 func eventIDsIn(h []history.Event) map[string]bool {
 	ids := map[string]bool{}

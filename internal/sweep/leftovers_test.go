@@ -44,3 +44,14 @@ func TestAnEarlierEventWithoutARowIsALeftover(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherRoutesEventIsALeftoverByItsNumber(t *testing.T) {
+	for rows, want := range []bool{true, false} {
+		var l leftovers
+		usual, ofOther := outcomeWith(faults.Kill, 1, "a"), outcomeWith(faults.Cut, 1, "b")
+		usual.History[1].Fault.What, ofOther.History[0].Trial.Route = history.FaultNotFired, "POST /other"
+		if l.observe(0, usual) || l.observe(0, ofOther) || l.observe(0, outcomeWith(faults.Kill, rows, "c")) != want {
+			t.Errorf("with %d rows: want %v, and only for the last trial", rows, want)
+		}
+	}
+}
