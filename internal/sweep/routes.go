@@ -140,6 +140,16 @@ func (r *Run) withRouteRuns(ofOrders []plan.Run) (runs []plan.Run) {
 	return runs
 }
 
+// runsOfSuspects names the runs that the likeliest cells are planned from.
+func (r *Run) runsOfSuspects() (names []string) {
+	for _, route := range r.routes.Judged {
+		if route.IsSuspect {
+			names = append(names, plan.RunOfRoute(route.Name))
+		}
+	}
+	return names
+}
+
 func (r *Run) runsOf(route *trial.Route) []plan.Run {
 	return plan.RunsOfRoute(TargetShape(r.Target, 1), shapeOf(route))
 }

@@ -193,8 +193,8 @@ func (r *Run) executePhases(ctx context.Context) (err error) {
 	return nil
 }
 
-// recordBeforeFaults records the runs that the first fault has to wait for. That is usually the first run alone, and
-// the sweep records the others among its cells.
+// recordBeforeFaults records the runs that the first fault has to wait for. That is usually the first run and those
+// of the suspect routes, and the sweep records the others among its cells.
 func (r *Run) recordBeforeFaults(ctx context.Context) error {
 	rec := r.Recorder
 	if !r.Options.SkipSweep {
@@ -202,12 +202,12 @@ func (r *Run) recordBeforeFaults(ctx context.Context) error {
 			return err
 		}
 	}
-	var names []string
+	names := r.runsOfSuspects()
 	switch {
 	case r.Options.SkipSweep || !rec.AllPassed: // the other runs decide whether faults are worth injecting
 		names = namesOf(r.FaultFreeRuns())
 	case r.Baselines.eventsPerOrder.maxEvents > 1: // only a batch shows whether every one of an order's events is due
-		names = []string{plan.RunStepwise, plan.RunBatch}
+		names = append(names, plan.RunStepwise, plan.RunBatch)
 	}
 	if err := rec.RecordRuns(ctx, names...); err != nil || r.HasStoppedAtViolation() || !rec.allowsFaults() {
 		return err

@@ -27,6 +27,8 @@ type Route struct {
 	Logins []manifest.Request
 	// IsUrgent is [Options.IsUrgent].
 	IsUrgent bool
+	// IsSuspect means that its steps have an order in which a crash often costs an event. It only makes the route go first.
+	IsSuspect bool
 }
 
 // withTarget calls use with a job that has the same servers and processes, and other keys about what they owe.

@@ -246,6 +246,11 @@ func (l *lesson) sendAgain(ctx context.Context, o *trial.Observed) error {
 	return err
 }
 
+func (l *lesson) isSuspect() bool {
+	alone := route.Pass{Activity: l.Activity, Requests: []route.PlayedRequest{{Call: l.Calls[0], Name: l.Name}}, End: route.NoAnswer}
+	return alone.StepsByRequest()[0].Suspect() != ""
+}
+
 func (l *lesson) isSilent() bool {
 	return len(l.entry.Owes)+len(l.entry.Once) == 0 && l.whyFailed == ""
 }

@@ -200,7 +200,7 @@ func (f *finder) addJudged(name string, l *lesson, r *route.Route) {
 	if l.isUrgent && r.KeyKind().IsSent() {
 		f.found.Doubts = append(f.found.Doubts, name+" is accepted only for seconds after its recording, so its later retries are not tested: allow five minutes in the test")
 	}
-	l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session, Logins: l.logins, IsUrgent: l.isUrgent}
+	l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session, Logins: l.logins, IsUrgent: l.isUrgent, IsSuspect: l.isSuspect()}
 	f.found.Judged = append(f.found.Judged, l.judged)
 }
 
