@@ -67,7 +67,7 @@ func (w Worker) executeDecision(ctx context.Context, p gate.Purpose, d gate.Deci
 	if t.InfraErr != nil {
 		r.Options.Log.Warn("a trial could not be carried out", "faults", t.Describe("trial"), "error", t.InfraErr)
 	}
-	t.HasUnsentGhost = t.IsFromStandingSystem && hasUnsentGhost(t.History)
+	t.HasUnsentRow = t.IsFromStandingSystem && r.leftovers.hasUnsentRow(t.History)
 	mayBeWellKnown := t.IsShortened || t.IsFromStandingSystem && len(triage.ViolatedProperties(t.Judgement)) > 0
 	t.IsWellKnown = mayBeWellKnown && r.Findings.AcceptsShortenedTrial(t.Trial, p == gate.ForExploring)
 	if t.IsWellKnown && p == gate.ForCell {

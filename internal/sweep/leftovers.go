@@ -21,7 +21,11 @@ type leftovers struct {
 }
 
 // yield is how many events a trial has sent for how many outbox rows.
-type yield struct{ events, rows int }
+type yield struct {
+	events, rows int
+	// hasMark is true if an outbox row was updated or deleted.
+	hasMark bool
+}
 
 func (y yield) exceeds(other yield) bool { return y.events*other.rows > other.events*y.rows }
 
@@ -29,7 +33,7 @@ func (y yield) exceeds(other yield) bool { return y.events*other.rows > other.ev
 // the request, so the trial must also have more events than its own rows account for. Another route's event has no id to go by.
 func (l *leftovers) observe(job int, out trial.Outcome) (isFound bool) {
 	v, ids := history.NewView(out.History), eventIDsIn(out.History)
-	route, now := v.Trial.Route, yield{len(ids), countOutboxRows(v)}
+	route, now := v.Trial.Route, yieldOf(v, ids)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.byJob == nil {
@@ -63,10 +67,23 @@ func withEvents(known map[string]yield, ids map[string]bool, y yield) map[string
 	return result
 }
 
-// hasUnsentGhost reports whether an outbox row has no order, and no event has gone out. A relay's cursor may have passed over it.
-func hasUnsentGhost(h []history.Event) bool {
+// hasUnsentRow reports whether a relay's cursor may have passed over outbox rows: they have no order and no event has gone out, or none
+// is marked after a fault of the app, although the relay usually marks them.
+func (l *leftovers) hasUnsentRow(h []history.Event) bool {
+	v := history.NewView(h)
+	now := yieldOf(v, eventIDsIn(h))
+	if now.rows == 0 {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	hasOrder := slices.ContainsFunc(h, func(e history.Event) bool { return e.Ledger != nil && len(e.Ledger.Committed) > 0 })
-	return !hasOrder && len(eventIDsIn(h)) == 0 && countOutboxRows(history.NewView(h)) > 0
+	hasHitApp := slices.ContainsFunc(v.FiredFaults, func(e *history.Event) bool { return history.RoleOf(e.Fault.On) == faults.App })
+	lacksMark := !now.hasMark && l.usualByRoute[v.Trial.Route].hasMark
+	if hasHitApp && lacksMark {
+		return true
+	}
+	return !hasOrder && now.events == 0
 }
 
 func mayLeaveRetry(fired *history.Event) bool { return fired.Fault.Do != string(faults.Kill) }
@@ -86,14 +103,19 @@ func eventIDsIn(h []history.Event) map[string]bool {
 	return ids
 }
 
-func countOutboxRows(v *history.View) (count int) {
-	outbox := slices.Concat(v.Trial.KnownOutbox(), v.Trial.LearnedOutbox)
+func yieldOf(v *history.View, eventIDs map[string]bool) yield {
+	y, outbox := yield{events: len(eventIDs)}, slices.Concat(v.Trial.KnownOutbox(), v.Trial.LearnedOutbox)
+	isOfOutbox := func(row history.Changed) bool {
+		return slices.Contains(outbox, row.Table) || slices.Contains(outbox, row.TableInSQL())
+	}
+	isMark := func(row history.Changed) bool { return !row.Adds() && isOfOutbox(row) }
 	for _, commit := range v.Commits() {
+		y.hasMark = y.hasMark || slices.ContainsFunc(commit.Rows, isMark) || slices.ContainsFunc(commit.Others, isMark)
 		for _, row := range commit.Rows {
-			if row.Adds() && (slices.Contains(outbox, row.Table) || slices.Contains(outbox, row.TableInSQL())) {
-				count++
+			if row.Adds() && isOfOutbox(row) {
+				y.rows++
 			}
 		}
 	}
-	return count
+	return y
 }

@@ -55,3 +55,21 @@ func TestAnotherRoutesEventIsALeftoverByItsNumber(t *testing.T) {
 		}
 	}
 }
+
+func TestARowWithoutItsUsualMarkMayBeUnsent(t *testing.T) {
+	trialWith := func(what string, isMarked bool) trial.Outcome {
+		out := outcomeWith(faults.Cut, 1, "a")
+		out.History[1].Fault.What, out.History[1].Fault.On = what, "app.0/postgres"
+		if isMarked {
+			out.History[3].Ledger.Commits[0].Others = []history.Changed{{Kind: history.ChangeDelete, Table: "outbox"}}
+		}
+		return out
+	}
+	for _, c := range []struct{ usuallyMarks, marks, want bool }{{true, false, true}, {true, true, false}, {false, false, false}} {
+		var l leftovers
+		l.observe(0, trialWith(history.FaultNotFired, c.usuallyMarks))
+		if got := l.hasUnsentRow(trialWith(history.FaultFired, c.marks).History); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}

@@ -76,8 +76,8 @@ type Trial struct {
 	Err error
 	// IsWellKnown is true if trials without shortcuts have shown each of its violations for similar faults.
 	IsWellKnown bool
-	// HasUnsentGhost is true if a standing system has left an outbox row without an order alone, which a new relay might send.
-	HasUnsentGhost bool
+	// HasUnsentRow is true if a standing system has left an outbox row alone, which a new relay might send.
+	HasUnsentRow bool
 	// IsDiagnosed is true if the doctor is certain why a recording has no verdict.
 	IsDiagnosed bool
 }

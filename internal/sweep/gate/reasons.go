@@ -74,7 +74,7 @@ func (s state) repeatOnBoot() (trial.Options, bool) {
 }
 
 func (t Trial) isCleanPass() bool {
-	isInDoubt := t.TargetMisbehaved || t.Stray != trial.NotStrayed || t.HasUnsentGhost
+	isInDoubt := t.TargetMisbehaved || t.Stray != trial.NotStrayed || t.HasUnsentRow
 	return t.hasPassed() && !t.hasViolation() && !isInDoubt
 }
 
