@@ -69,8 +69,8 @@ func (r *Run) newPlaceSearch(ctx context.Context, stepwise func() plan.Recording
 	return p
 }
 
-// searchPlacesEarly traces a bug on another job while the run replays it, so that the last search finds its trials done. What a busy
-// machine has spoiled is traced again then. Only among the cells does every trial get its job from the pool.
+// searchPlacesEarly traces a bug on another job while the run replays it, and tells the user its lines. The last search then finds its
+// trials done, but for those that a busy machine has spoiled. Only among the cells does every trial get its job from the pool.
 func (w Worker) searchPlacesEarly(b places.Bug) {
 	p := w.run.places
 	if p == nil || w.proofs == nil || len(p.folders) == 0 {
@@ -86,8 +86,12 @@ func (w Worker) searchPlacesEarly(b places.Bug) {
 		defer p.run.Pool.Release(worker)
 		finder := p.finderOf(b)
 		before := *finder
-		if found, _ := p.findOn(p.run.Pool.jobOfWorker(worker))(b); len(found) == 0 {
+		found, _ := p.findOn(p.run.Pool.jobOfWorker(worker))(b)
+		if len(found) == 0 {
 			*finder = before
+		}
+		if lines := report.PlacesInOneLine(found); lines != "" {
+			p.run.progress.reportFinding("the code that violates " + b.Property + ": " + lines)
 		}
 		finder.ForgetFailedTrials()
 	})

@@ -61,6 +61,18 @@ func TestThePathOfShardsHasTheFaultsOfAll(t *testing.T) {
 	}
 }
 
+func TestOneLineNamesOnlyThePlacesThatAreCertain(t *testing.T) {
+	uncertain := Place{Action: "published", Statement: "publish"}
+	committed := Place{Action: "committed", Lines: []SourceLine{{File: "orders.py", Number: 41}, {File: "main.py", Number: 3}}}
+	marked := Place{Action: "marked", Lines: []SourceLine{{File: "relay.py", Number: 7}}}
+	if got, want := PlacesInOneLine([]Place{committed, uncertain, marked}), "committed at orders.py:41, marked at relay.py:7"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := PlacesInOneLine([]Place{uncertain}); got != "" {
+		t.Errorf("got %q for a place without a line", got)
+	}
+}
+
 func TestLongNamesAndPathsStayOnTheScreen(t *testing.T) {
 	long := strings.Repeat("orders/", 10)
 	hops := HopLines(Result{Hops: []Hop{{Process: faults.Role(long), From: long, To: []string{long}, Faults: map[faults.Kind]int{faults.Cut: 17}}}})

@@ -50,6 +50,17 @@ func PlaceLines(indent string, places []Place) (lines []string) {
 	return lines
 }
 
+// PlacesInOneLine names the innermost line of each place that has one.
+func PlacesInOneLine(places []Place) string {
+	var texts []string
+	for _, p := range places {
+		if len(p.Lines) > 0 {
+			texts = append(texts, fmt.Sprintf("%s at %s:%d", p.Action, p.Lines[0].File, p.Lines[0].Number))
+		}
+	}
+	return strings.Join(texts, ", ")
+}
+
 func haveSameCaller(a, b Place) bool {
 	return len(a.Lines) > 1 && len(b.Lines) > 1 && slices.Equal(a.Lines[1:], b.Lines[1:])
 }
