@@ -286,7 +286,8 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 	return verdict, err
 }
 
-func (c *initCommand) watchService(ctx context.Context, s *session.Session, path string) (*watch.Findings, error) {
+// prepareService isolates the service if it can, and otherwise says what that costs.
+func (c *initCommand) prepareService(ctx context.Context, s *session.Session) {
 	var obstacle error
 	if session.IsURL(s.Options.Stack.DatabaseSource) {
 		obstacle = errors.New("a service cannot be isolated on a database that is given by URL")
@@ -300,6 +301,10 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session, path
 	if c.service.Prepare(isolates); !isolates {
 		c.linePrinter.printLabeledLine("files", "without isolation, each trial of the service writes into the real folder, and may change your files")
 	}
+}
+
+func (c *initCommand) watchService(ctx context.Context, s *session.Session, path string) (*watch.Findings, error) {
+	c.prepareService(ctx, s)
 	if err := c.supplier.TryDatabaseSettings(ctx, s); err != nil {
 		return nil, err
 	}

@@ -207,24 +207,19 @@ func (o *Observed) awaitRedelivery(ctx context.Context) (bool, error) {
 func (o *Observed) awaitSilence(ctx context.Context, b route.Background) error {
 	const steps, longestStep, maxRounds = 6, 5 * time.Second, 10
 	begin := o.Elapsed()
-	idleTime := func() time.Duration { // a worker that is slow to start, or that a busy machine holds up, is not at rest
-		if b.IsAlwaysBusy {
-			return o.Elapsed()
-		}
-		return o.Elapsed() - o.BusyTime
-	}
 	lacksWork := false // no new look can change that before the next traffic
-	for changedAt, traffic, work := idleTime(), 0, 0; idleTime() < changedAt+b.RestTime && o.Elapsed() < begin+maxRounds*b.RestTime; {
+	for changedAt, traffic, work := o.idleTime(b), 0, 0; o.idleTime(b) < changedAt+b.RestTime && o.Elapsed() < begin+maxRounds*b.RestTime; {
 		if err := o.Pause(ctx, min(b.RestTime/steps, longestStep)); err != nil {
 			return err
 		}
 		if o.TrafficCount() == traffic {
-			if mayRest := b.ShortRestTime > 0 && idleTime() >= changedAt+b.ShortRestTime; mayRest && !lacksWork {
-				if isDone, err := o.hasAllWork(ctx, b); isDone || err != nil {
-					return err
-				}
-				lacksWork = true
+			if mayRest := b.ShortRestTime > 0 && o.idleTime(b) >= changedAt+b.ShortRestTime; !mayRest || lacksWork {
+				continue
 			}
+			if isDone, err := o.hasAllWork(ctx, b); isDone || err != nil {
+				return err
+			}
+			lacksWork = true
 			continue
 		}
 		traffic, lacksWork = o.TrafficCount(), false
@@ -233,10 +228,18 @@ func (o *Observed) awaitSilence(ctx context.Context, b route.Background) error {
 			return err
 		}
 		if count := b.CountWork(a); count != work {
-			work, changedAt = count, idleTime()
+			work, changedAt = count, o.idleTime(b)
 		}
 	}
 	return nil
+}
+
+// idleTime leaves out the busy time, because a worker that is slow to start, or that a busy machine holds up, is not at rest.
+func (o *Observed) idleTime(b route.Background) time.Duration {
+	if b.IsAlwaysBusy {
+		return o.Elapsed()
+	}
+	return o.Elapsed() - o.BusyTime
 }
 
 // hasAllWork reports whether all has followed from the last call that the pass has shown for such a request.
