@@ -99,14 +99,16 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 	if o.ShouldRunSegment != nil && out.History != nil {
 		t.Scenario = out.PlayedScenario
 	}
-	if skipped, _ := history.SkippedTime(out.History); !out.NeedsRealClock {
+	skipped, _ := history.SkippedTime(out.History)
+	if !out.NeedsRealClock {
 		w.run.skippedTime.Add(int64(skipped))
 	}
 	var took time.Duration
 	if n := len(out.History); n > 0 {
 		took = out.History[n-1].At
 	}
-	w.run.Options.Log.Debug("trial", "job", w.jobIndex, "took", took, "segments", len(t.Scenario.Segments), "verdict", t.Judgement.Verdict, "last", t.Describe(string(s.Pace)))
+	w.run.Options.Log.Debug("trial", "job", w.jobIndex, "real", (took - skipped).Round(time.Millisecond), "skipped", skipped.Round(time.Second),
+		"standing", out.IsFromStandingSystem, "starts", report.StartsOf(out.History).Total, "verdict", t.Judgement.Verdict, "route", s.Route, "last", t.Describe(string(s.Pace)))
 	targetErr, isTargetErr := errors.AsType[*trial.TargetError](err)
 	_, isPreparationErr := errors.AsType[*trial.PreparationError](err)
 	switch {
