@@ -70,23 +70,18 @@ func TestASpinningRelayGetsItsBackoffInSkippedTime(t *testing.T) {
 	}
 }
 
-// A forked worker bears only short steps, and an hour would take too many. A kill ends the worker together with its relay.
-func TestOnlyAWorkerThatStillRunsKeepsAnElapseOffTheClock(t *testing.T) {
+// The worker sleeps for a day after a failed publish. If a step of the clock made its master replace it, the event would come.
+func TestNoStepOfTheClockMakesAMasterCureAStall(t *testing.T) {
 	t.Parallel()
-	for action, want := range map[string]bool{"kill": true, "cut, for: 1s": false} {
-		t.Run(action, func(t *testing.T) {
-			// The harness sees the worker while it skips the pause after the first cut. The quick polls then give it no
-			// reason to look again before the elapse.
-			sc := parseScenario(t, placeOneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', do: cut}]
-segments:
-  - workload: [{place: {order: o2}}]
-    faults: [{at: 'relay.0/broker "publish" #1 before', do: `+action+`}, {do: elapse 1h}]`)
-			target := slowRelay(t, map[string]string{"WORKER": "yes", "POLL": "0.01", "PAUSE": "20"})
-			v, err := prepareRun(t, borrowSession(t), target).try(t.Context(), 0, sc)
-			wantViolated(t, v, err)
-			isOnClock := slices.ContainsFunc(v.History, func(e history.Event) bool { return e.Fault != nil && e.Fault.OnClock })
-			if isOnClock != want {
-				t.Errorf("the hour has passed on the clock: %t, want %t", isOnClock, want)
+	for master, wantsLongSteps := range map[string]bool{"patient": true, "hasty": false} {
+		t.Run(master, func(t *testing.T) {
+			sc := parseScenario(t, placeOneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', do: cut}]`)
+			target := slowRelay(t, map[string]string{"MASTER": master, "POLL": "1", "PAUSE": "999999"})
+			v, err := prepareRun(t, borrowSession(t), target).recheck(t.Context(), 0, sc)
+			wantViolated(t, v, err, properties.NoStall)
+			isLong := func(e history.Event) bool { return e.Clock != nil && e.Clock.By > 5*time.Second }
+			if got := slices.ContainsFunc(v.History, isLong); got != wantsLongSteps {
+				t.Errorf("the clock has taken long steps: %t", got)
 			}
 		})
 	}

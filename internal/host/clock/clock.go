@@ -198,6 +198,14 @@ func (c *Clock) Alert() (isNoticed bool) {
 	return now-c.alertSince > longestSlice
 }
 
+// LongestSlice returns the real time within which each waiting thread looks at the clock. It implies [Clock.Alert].
+func (c *Clock) LongestSlice() time.Duration {
+	if c.Alert() {
+		return longestAlertSlice + shortestSlice
+	}
+	return longestSlice + shortestSlice
+}
+
 // RealTimer returns the name of a timer that a process of the target has used and that stays on the real clock, or "".
 func (c *Clock) RealTimer() string {
 	for line := range strings.Lines(c.readReport()) {

@@ -24,7 +24,8 @@ func awaitExit(pid int) bool {
 type procStat struct {
 	processIdentity
 	parentPID, processGroupID int
-	isDead                    bool
+	isDead, isStopped         bool
+	isForkedWithoutExec       bool
 	// hasNoEnvironment is true in the middle of an exec or an exit, when the process briefly has no environment.
 	hasNoEnvironment bool
 	environmentSize  uint64
@@ -58,6 +59,7 @@ func parseProcStat(pid int, line []byte) (procStat, bool) {
 	// State Z (zombie) alone does not prove that the process is dead. Linux also reports Z if the main thread has
 	// exited while other threads still run.
 	s.isDead = (fields[0][0] == 'Z' && number(20) <= 1) || fields[0][0] == 'X'
+	s.isStopped, s.isForkedWithoutExec = fields[0][0] == 'T', number(9)&forkedWithoutExec != 0
 	const kernelThread = 0x00200000 // PF_KTHREAD of include/linux/sched.h
 	// An exec first sets both ends of the environment to one address, and sets startcode only when it has filled them in.
 	s.hasNoEnvironment = (number(51) == 0 || number(26) == 0) && number(9)&kernelThread == 0
@@ -293,9 +295,11 @@ func (r *procReader) findMatching(h killSelector) (matches []processIdentity, un
 	return matches, unsure
 }
 
-// kill sends SIGKILL to the target process, but never to a later process that has reused the pid. Where the kernel
+func (r *procReader) kill(target processIdentity) { r.signal(target, syscall.SIGKILL) }
+
+// signal sends a signal to the target process, but never to a later process that has reused the pid. Where the kernel
 // supports it, Go sends the signal through a pidfd, which cannot refer to another process.
-func (r *procReader) kill(target processIdentity) {
+func (r *procReader) signal(target processIdentity, sig syscall.Signal) {
 	held, err := os.FindProcess(target.pid)
 	if err != nil {
 		return
@@ -304,5 +308,5 @@ func (r *procReader) kill(target processIdentity) {
 	if now, ok := r.readProcStat(target.pid); !ok || now.startTicks != target.startTicks {
 		return
 	}
-	_ = held.Signal(syscall.SIGKILL) // it is fine if the process is already gone
+	_ = held.Signal(sig) // it is fine if the process is already gone
 }

@@ -85,3 +85,15 @@ func (*FamilyWatch) Close() {}
 
 // HasForkedWorker is always false here. Only the clock asks, and it needs Linux.
 func (*FamilyWatch) HasForkedWorker() bool { return false }
+
+// Worker is never found here.
+type Worker struct{}
+
+// ForkedWorkers returns nil.
+func ForkedWorkers([]int) []Worker { return nil }
+
+// IsReplaced is always false here.
+func (Worker) IsReplaced() bool { return false }
+
+// StopMasters does nothing.
+func StopMasters([]Worker) (resume func()) { return func() {} }

@@ -6,6 +6,9 @@ import (
 	"time"
 )
 
+// forkedWithoutExec is the kernel's flag PF_FORKNOEXEC.
+const forkedWithoutExec = 0x40
+
 // thread is one thread of a [FamilyWatch].
 type thread struct {
 	files                              *openFiles
@@ -37,7 +40,6 @@ func (t *thread) close() { t.files.close(&t.stat, &t.schedstat, &t.children, &t.
 
 func (t *thread) readState() threadState {
 	const stateField, flagsField, threadsField = 3, 9, 20 // as proc(5) numbers them
-	const forkedWithoutExec = 0x40                        // the kernel's PF_FORKNOEXEC
 	line, err := t.files.read(&t.stat)
 	t.state = threadState{exists: err == nil}
 	number := stateField

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/host/goclock/follow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -19,6 +20,8 @@ type Choice struct {
 
 	mu      sync.Mutex
 	whyReal string
+	// needsShortSteps is true once a master has replaced a worker after a long step.
+	needsShortSteps atomic.Bool
 }
 
 // UseRealClock ends all skipping in the run, unless the reason is empty. The first reason counts.

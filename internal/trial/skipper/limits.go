@@ -10,10 +10,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
-// maxStepOfWorker keeps a master, such as that of gunicorn or puma, from missing the heartbeats of its workers. It would replace
-// them, and that restart would hide a stall.
-const maxStepOfWorker = 5 * time.Second
-
 // usualRoom returns the steps that the target's connections and processes bear when nothing is in flight.
 func (s *Skipper) usualRoom() outlook.ClockRoom {
 	connections := s.Board.SkipRoom(s.isOnClock)
@@ -22,8 +18,8 @@ func (s *Skipper) usualRoom() outlook.ClockRoom {
 
 // limitStep applies the limits that the traffic does not show.
 func (s *Skipper) limitStep(step time.Duration) time.Duration {
-	if s.hasForkedWorker {
-		step = min(step, maxStepOfWorker)
+	if s.hasForkedWorker && !s.mayStopMasters() {
+		step = min(step, maxStepOfMaster)
 	}
 	if s.idleTimeout > 0 {
 		step = min(step, wire.LongestStepWithin(s.idleTimeout))

@@ -78,7 +78,7 @@ func (s *Skipper) awaitRoom(ctx context.Context) time.Duration {
 func (s *Skipper) Pass(ctx context.Context, d time.Duration, isOver func() (bool, error)) error {
 	s.turn.Lock()
 	defer s.turn.Unlock()
-	for left := d; left > 0; {
+	for left := d; left > 0 && !s.HasLostWorker(); {
 		step := s.awaitNextStep(ctx, left, d)
 		if isOver != nil {
 			if over, err := isOver(); over || err != nil {

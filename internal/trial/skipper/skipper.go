@@ -6,6 +6,7 @@ import (
 	"context"
 	"regexp"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -33,6 +34,8 @@ type Config struct {
 	IsDelayingPublish func() bool
 	// HasSkippedBefore means that earlier trials have moved the clock of the same processes. A boot then helps against an expired login.
 	HasSkippedBefore bool
+	// MayStopProcesses is false if a fault pauses one, or if the trial cannot be executed again.
+	MayStopProcesses bool
 
 	Stack     *stack.Stack
 	Stream    broker.Stream
@@ -59,6 +62,9 @@ type Skipper struct {
 	isBusy bool
 	// hasForkedWorker is true if the target had such a process when it was last seen asleep.
 	hasForkedWorker bool
+	// workers are those of the last long step.
+	workers       []proc.Worker
+	hasLostWorker atomic.Bool
 	// waitingSince is when the target began to wait in a way that no skip shortens, or zero.
 	waitingSince time.Time
 	// idleTimeout is how long the database keeps an idle session. It is 0 while no such timeout is known.
@@ -218,6 +224,7 @@ func (s *Skipper) isTargetAsleep() bool {
 	family, isAsleep := s.target.Sleeping(s.Instances.LocalPIDs())
 	if isAsleep {
 		s.hasForkedWorker = s.target.HasForkedWorker()
+		s.checkWorkers()
 	}
 	return s.checkProcesses(family) && isAsleep && !s.waitsInRealTime()
 }
@@ -269,8 +276,10 @@ func (s *Skipper) step(ctx context.Context, step history.ClockSkip) error {
 		return err
 	}
 	s.hasSkipped, s.lastIdleAt = true, time.Time{}
-	s.Board.Skip(step.By, s.isOnClock, func() { s.Recorder.Skip(step, s.Stack.Clock.Advance) })
-	return wait.Sleep(ctx, clock.SettleTime(step.By))
+	return s.stepWorkersFirst(ctx, step.By, func() error {
+		s.Board.Skip(step.By, s.isOnClock, func() { s.Recorder.Skip(step, s.Stack.Clock.Advance) })
+		return wait.Sleep(ctx, clock.SettleTime(step.By))
+	})
 }
 
 // Check looks at the processes once more, while they still run. A trial that never waited has not looked at them yet.
@@ -280,6 +289,7 @@ func (s *Skipper) Check() {
 	}
 	s.turn.Lock()
 	defer s.turn.Unlock()
+	s.checkWorkers()
 	var family []int
 	for _, pid := range s.Instances.LocalPIDs() {
 		asleep, _ := proc.SleepingFamilies([]int{pid})

@@ -1,6 +1,9 @@
 """A relay whose timers take minutes. The variables POLL, PAUSE and TRIES set them."""
+import mmap
 import os
 import signal
+import struct
+import threading
 import time
 
 import nats
@@ -30,12 +33,33 @@ def wait(db: pg.Connection, seconds: float, spin_from: float) -> None:
         db.run("SELECT 1")
 
 
+def supervise(is_hasty: bool) -> None:
+    """Returns in a forked worker. The master replaces one whose heartbeat is 30 s old, and a hasty one also any that it has not seen for so long."""
+    beat = mmap.mmap(-1, 8)
+    while True:
+        seen_at = time.monotonic()
+        struct.pack_into("d", beat, 0, seen_at)
+        if (worker := os.fork()) == 0:
+            threading.Thread(target=send_heartbeats, args=[beat], daemon=True).start()
+            return
+        while time.monotonic() - (seen_at if is_hasty else struct.unpack_from("d", beat)[0]) < 30:
+            seen_at = time.monotonic()
+            time.sleep(1)
+        os.kill(worker, signal.SIGKILL)
+        os.waitpid(worker, 0)
+
+
+def send_heartbeats(beat: mmap.mmap) -> None:
+    while True:
+        struct.pack_into("d", beat, 0, time.monotonic())
+        time.sleep(10)
+
+
 def run() -> None:
     if os.environ.get("ALARM"):
         signal.alarm(3600)
-    if os.environ.get("WORKER") and os.fork() == 0:
-        while True:
-            signal.pause()
+    if master := os.environ.get("MASTER"):
+        supervise(master == "hasty")
     db = pg.Connection(os.environ["OUTBOXTEST_POSTGRES_URL"])
     buffered: list[tuple[str, str]] = []  # what a client library keeps for its next connection
     spin_from = float("inf")
