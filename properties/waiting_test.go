@@ -30,6 +30,9 @@ func TestHistoriesOfTheRulesOfWaitingKeepTheirOutcomes(t *testing.T) {
 		"rules2/lease-never-ends":             "fail, no-lost-event lost",
 		"rules2/loop-ends-on-error":           "fail, no-stall stalled",
 		"rules2/acks-before-effect":           "fail, applied-once lost",
+		"rules3/late-on-the-clock-that-skips": "pass, note late",
+		"rules3/job-after-commit":             "fail, no-lost-event lost",
+		"rules3/loop-ends-on-error":           "fail, no-stall stalled",
 	} {
 		h := readCompressedHistory(t, "testdata/"+name+".jsonl.gz")
 		hasTodaysRules = hasTodaysRules || h[0].Trial.Waits.Rules == outlook.RulesVersion

@@ -23,7 +23,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-var historiesDir = flag.String("histories", "", "a folder for the last probed history of each real program, as in properties/testdata/rules2")
+var historiesDir = flag.String("histories", "", "a folder for the last probed history of each real program, as in properties/testdata/rules3")
 
 type recordingJob struct {
 	sweep.Job

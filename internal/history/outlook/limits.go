@@ -66,6 +66,8 @@ const (
 	// firstTimeStep is how far the first probe moves the time. The steps double up to LongestLease, so that a lease ends
 	// before a cleanup or an expiry would drop its row.
 	firstTimeStep = time.Minute
+	// timeForNewProcess covers the delay before a sweeper's first run.
+	timeForNewProcess = 8 * time.Minute
 	// LongestLease covers the usual leases and retry delays. The role's timers get to run before the time moves further.
 	LongestLease = 65 * time.Minute
 	// TimeToSeeRenewals is how long a stored time has to be watched before a probe knows whether its holder renews it.
@@ -135,7 +137,7 @@ const (
 const MaxStalls = 30
 
 // RulesVersion is the version of the rules in this package. Raise it once for each release that can put off or bring forward a probe.
-const RulesVersion = 2
+const RulesVersion = 3
 
 // Limits holds the settings of one trial that decide how long it waits.
 type Limits struct {

@@ -41,7 +41,16 @@ func (p probeRules) nextTimeStep() time.Duration {
 	default:
 		p.awaitNextLook(since, p.Limits.deadlines(1)/4, p.Limits.shorten(quietTime))
 	}
+	if moved >= timeForNewProcess && moved < LongestLease && p.onlyNamesOutcome() {
+		return LongestLease - moved
+	}
 	return p.Limits.timeAfter(moved) - moved
+}
+
+// onlyNamesOutcome is true after a restart that can only show whether the output is lost or stalled. The timers in memory have had
+// their hour before it, and a stored lease ends in one long step as well as in many.
+func (p probeRules) onlyNamesOutcome() bool {
+	return p.find(history.ProbeRestart) != nil && !p.decidesVerdict()
 }
 
 // isLookingForWork reports whether the role may notice a stored time that has moved. The harness cannot see whether it looks at its keys
