@@ -60,8 +60,9 @@ type Options struct {
 	OnlyIncidents []string
 	// Jobs is the number of trials that run in parallel, each with its own database server. With 0, a run starts with one job
 	// and grows to two jobs per processor, but no more than eight in total. On Linux the run then adds more jobs while
-	// processors are idle and memory is free. With 0, a target that is slow to start also gets no further trial while
-	// its starts keep the processors busy. If the database or the broker is given by URL, there is one job.
+	// memory is free, each once the processors have been idle for as long as its boot takes. With 0, a target that is slow to
+	// start gets one job per processor at first, and no further trial while its starts keep them busy.
+	// If the database or the broker is given by URL, there is one job.
 	Jobs int
 	// Orders is the number of orders in a recorded run; 0 means 3.
 	Orders int

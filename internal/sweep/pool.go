@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math/bits"
 	"runtime"
 	"slices"
 	"sync"
@@ -27,8 +26,8 @@ const (
 	// slowStartTime is the processor time from which a role's start counts as slow. Cheaper starts are over before
 	// the load that they cause can be measured.
 	slowStartTime = time.Second
-	// costlyStartTime is the one from which a further job must have a processor to itself.
-	costlyStartTime = 2 * time.Second
+	// costlyBootTime is the processor time of a boot from which a further job must have a processor to itself.
+	costlyBootTime = 2 * time.Second
 )
 
 // JobLimit returns the most jobs that a pool grows to on a machine with so many CPUs.
@@ -97,6 +96,9 @@ type Pool struct {
 	// Starts returns how many of the target's processes are starting, and the processor time that the slowest role needs
 	// for a start, or 0 if that is not known yet. It may be nil.
 	Starts func() (underWay int, needed time.Duration)
+	// BootCost returns the processor time for a start of all roles, and IdleTime the time that the processors have been idle while a trial
+	// was waiting for a job. Both may be nil.
+	BootCost, IdleTime func() time.Duration
 	// StartJob starts one more job. The returned function stop gives up the job's servers. StartJob may return a
 	// stop function together with an error.
 	StartJob func(ctx context.Context) (job Job, stop func() error, err error)
@@ -108,8 +110,10 @@ type Pool struct {
 	// background ends when the added jobs are stopped. A job that is being started thus outlasts the phase that asked for it.
 	background        context.Context
 	endBackground     context.CancelFunc
-	busyJobsBitmask   uint64    // bit i is set while job i is busy
-	lastBegunAt       time.Time // when the latest trial or the latest start of a job began
+	busyJobsBitmask   uint64        // bit i is set while job i is busy
+	wantedJobs        []int         // the lent jobs that their workers are waiting for
+	lastBegunAt       time.Time     // when the latest trial or the latest start of a job began
+	spentIdleTime     time.Duration // the part of IdleTime that has paid for jobs
 	addedJobs         []Job
 	stopFuncs         []func() error
 	peakAddedJobCount int  // the highest number of added jobs so far
@@ -159,7 +163,7 @@ func (p *Pool) startBaseJobEarly() (callAgain bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	underWay, needed := p.starts()
-	if p.jobCount()+p.startingJobCount >= p.BaseJobCount || needed >= slowStartTime || p.hasJobStartFailed {
+	if p.jobCount()+p.startingJobCount >= p.baseJobCount() || needed >= slowStartTime || p.hasJobStartFailed {
 		return false
 	}
 	if underWay == 0 && needed > 0 && p.hasCapacity() {
@@ -173,7 +177,12 @@ func (p *Pool) startBaseJobEarly() (callAgain bool) {
 func (p *Pool) tryAcquire() (worker int, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	claimed := bits.OnesCount64(p.busyJobsBitmask)
+	claimed := 0
+	for worker := range p.jobCount() {
+		if !p.isFree(worker) {
+			claimed++
+		}
+	}
 	if claimed == p.jobCount() {
 		claimed += p.startingJobCount
 	}
@@ -182,10 +191,40 @@ func (p *Pool) tryAcquire() (worker int, ok bool) {
 	}
 	if worker, ok = p.takeIdleJob(-1); ok {
 		p.lastBegunAt = time.Now()
-	} else {
+	} else if p.jobCount()+p.startingJobCount < p.baseJobCount() || p.payForJob() {
 		p.startJob()
 	}
 	return worker, ok
+}
+
+// payForJob reports whether waiting has wasted as much processor time as one more job would cost: its boot, and about as much for its
+// servers. A moment of idleness would not earn that back. The caller holds the lock.
+func (p *Pool) payForJob() bool {
+	if p.IdleTime == nil {
+		return true
+	}
+	idle := p.IdleTime()
+	if idle-p.spentIdleTime < 2*p.bootCost() {
+		return false
+	}
+	p.spentIdleTime = idle
+	return true
+}
+
+// baseJobCount returns how many trials may run on a busy machine.
+func (p *Pool) baseJobCount() int {
+	base := max(p.BaseJobCount, len(p.Jobs))
+	if p.bootCost() >= costlyBootTime {
+		return min(base, max(2, runtime.GOMAXPROCS(0)))
+	}
+	return base
+}
+
+func (p *Pool) bootCost() time.Duration {
+	if p.BootCost == nil || p.HasFixedSize {
+		return 0
+	}
+	return p.BootCost()
 }
 
 // allowsOneMore reports whether one more job may be put to work, if so many are already. The caller holds the lock.
@@ -196,10 +235,6 @@ func (p *Pool) allowsOneMore(claimed int) bool {
 	underWay, needed := p.starts()
 	isSlow := needed >= slowStartTime
 	isCrowded := isSlow && cpusPerSlowStart*(underWay+p.startingJobCount) >= cpus
-	base := max(p.BaseJobCount, len(p.Jobs))
-	if needed >= costlyStartTime { // such a trial keeps a processor busy, and each further job needs servers and a schema
-		base = min(base, max(2, cpus))
-	}
 	switch {
 	case claimed == 0:
 		return true
@@ -207,7 +242,7 @@ func (p *Pool) allowsOneMore(claimed int) bool {
 		// The processes of the latest trial may not be running yet. So the capacity that is measured now is used up.
 		p.hasCapacity()
 		return false
-	case claimed < base && !isCrowded:
+	case claimed < p.baseJobCount() && !isCrowded:
 		return true
 	}
 	return p.hasCapacity()
@@ -236,12 +271,34 @@ func (p *Pool) jobCount() int { return len(p.Jobs) + len(p.addedJobs) }
 // takeIdleJob marks an idle job as busy. The caller holds the lock.
 func (p *Pool) takeIdleJob(except int) (worker int, ok bool) {
 	for worker := range p.jobCount() {
-		if worker != except && p.busyJobsBitmask&(1<<worker) == 0 {
+		if worker != except && p.isFree(worker) {
 			p.busyJobsBitmask |= 1 << worker
 			return worker, true
 		}
 	}
 	return 0, false
+}
+
+func (p *Pool) isBusy(worker int) bool { return p.busyJobsBitmask&(1<<worker) != 0 }
+
+func (p *Pool) isFree(worker int) bool {
+	return !p.isBusy(worker) && !slices.Contains(p.wantedJobs, worker)
+}
+
+// lendJob lets other trials use the worker's job during the call of wait, and returns when the worker has it back.
+func (p *Pool) lendJob(worker int, wait func()) {
+	p.Release(worker)
+	wait()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for p.wantedJobs = append(p.wantedJobs, worker); p.isBusy(worker); p.mu.Lock() {
+		changed := p.wakeUp.next()
+		p.mu.Unlock()
+		<-changed
+	}
+	i := slices.Index(p.wantedJobs, worker)
+	p.wantedJobs = slices.Delete(p.wantedJobs, i, i+1)
+	p.busyJobsBitmask |= 1 << worker
 }
 
 // Release implements [parallel.Pool].

@@ -174,17 +174,59 @@ func TestTheBudgetEndsReplaysThatWaitForAnOverdueEvent(t *testing.T) {
 	wantEqual(t, "the trial and its first replay are given up", givesUp[:2], false, true)
 }
 
-func TestCostlyStartsGetOneJobForEachBusyProcessor(t *testing.T) {
-	jobs := min(MaxJobs, 2*runtime.GOMAXPROCS(0)+1)
-	for needed, want := range map[time.Duration]int{costlyStartTime: min(jobs, max(2, runtime.GOMAXPROCS(0))), slowStartTime: jobs} {
+func TestAFurtherJobHasToBePaidForWithIdleTime(t *testing.T) {
+	const bootCost = 10 * time.Second
+	for idleCPUs, want := range map[float64]int64{0.2: 0, 0.5: 1} {
 		synctest.Test(t, func(t *testing.T) {
-			p := &Pool{Jobs: make([]Job, jobs), Starts: func() (int, time.Duration) { return 0, needed }}
+			var started atomic.Int64
+			begin := time.Now()
+			p := &Pool{Jobs: make([]Job, 1), HasCapacity: func() bool { return true }, BootCost: func() time.Duration { return bootCost }}
+			p.IdleTime = func() time.Duration { return time.Duration(idleCPUs * float64(time.Since(begin))) }
+			p.StartJob = func(context.Context) (Job, func() error, error) {
+				started.Add(1)
+				return nil, nil, nil
+			}
+			defer stopAddedJobs(t, p)
+			for time.Since(begin) < time.Minute {
+				acquiresWithin(t, p, time.Second)
+			}
+			if started.Load() != want {
+				t.Errorf("with %v idle processors, %d jobs were added in a minute, want %d", idleCPUs, started.Load(), want)
+			}
+		})
+	}
+}
+
+func TestALentJobGoesBackToItsWorkerFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, hasItBack := &Pool{Jobs: make([]Job, 1)}, make(chan struct{})
+		acquiresWithin(t, p, time.Second)
+		go func() {
+			p.lendJob(0, func() { time.Sleep(time.Minute) })
+			close(hasItBack)
+		}()
+		if !acquiresWithin(t, p, time.Second) {
+			t.Fatal("no other trial gets the job")
+		}
+		time.Sleep(2 * time.Minute)
+		if p.Release(0); acquiresWithin(t, p, time.Second) {
+			t.Fatal("a third trial has taken the job")
+		}
+		<-hasItBack
+	})
+}
+
+func TestCostlyBootsGetOneJobForEachBusyProcessor(t *testing.T) {
+	jobs := min(MaxJobs, 2*runtime.GOMAXPROCS(0)+1)
+	for needed, want := range map[time.Duration]int{costlyBootTime: min(jobs, max(2, runtime.GOMAXPROCS(0))), slowStartTime: jobs} {
+		synctest.Test(t, func(t *testing.T) {
+			p := &Pool{Jobs: make([]Job, jobs), BootCost: func() time.Duration { return needed }}
 			trials := 0
 			for trials < jobs && acquiresWithin(t, p, 2*time.Second) {
 				trials++
 			}
 			if trials != want {
-				t.Errorf("with starts of %v, %d trials begin, want %d", needed, trials, want)
+				t.Errorf("with boots of %v, %d trials begin, want %d", needed, trials, want)
 			}
 		})
 	}

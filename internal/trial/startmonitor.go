@@ -50,6 +50,16 @@ func (m *StartMonitor) Status() (underWay int, cost time.Duration) {
 	return len(m.underWay), cost
 }
 
+// BootCost returns what one start of each role costs, as far as that is known.
+func (m *StartMonitor) BootCost() (cost time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, d := range m.costByRole {
+		cost += d
+	}
+	return cost
+}
+
 // observeLaunch takes note of the id of a process that is starting on this machine.
 func (m *StartMonitor) observeLaunch(t *trial, id faults.Instance, pid int) {
 	m.mu.Lock()

@@ -44,6 +44,7 @@ type LoadGauge struct {
 	mu               sync.Mutex
 	lastSample       loadSample
 	spareSystemCount int
+	idleTime         time.Duration
 }
 
 // NewLoadGauge returns a gauge that measures the CPUs, the memory, and the disk that contains dir.
@@ -58,21 +59,33 @@ func (g *LoadGauge) TryReserve() bool {
 	defer g.mu.Unlock()
 	if time.Since(g.lastSample.takenAt) >= minSampleInterval {
 		now := g.takeSample()
+		g.idleTime += time.Duration(idleCPUs(g.lastSample, now) * float64(min(now.takenAt.Sub(g.lastSample.takenAt), maxSampleAge)))
 		g.lastSample, g.spareSystemCount = now, spareCapacity(g.lastSample, now)
 	}
 	g.spareSystemCount--
 	return g.spareSystemCount >= 0
 }
 
-// spareCapacity returns how many more systems under test the machine could have run between two samples. Inside a
-// container, the container's CPU quota limits the result, even if the host is idle.
+// IdleTime returns the processor time that has gone unused while callers kept asking [LoadGauge.TryReserve].
+func (g *LoadGauge) IdleTime() time.Duration {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.idleTime
+}
+
+// spareCapacity returns how many more systems under test the machine could have run between two samples.
 func spareCapacity(from, to loadSample) int {
+	return min(int(idleCPUs(from, to)+1-minIdleCPUFraction), int(to.freeBytes/bytesPerSystem))
+}
+
+// idleCPUs returns 0 if the samples lie far apart. Inside a container, its CPU quota limits the result, even if the host is idle.
+func idleCPUs(from, to loadSample) float64 {
 	elapsed := to.takenAt.Sub(from.takenAt)
 	if elapsed > maxSampleAge {
 		return 0
 	}
-	idle := min((to.idleCPUSeconds-from.idleCPUSeconds)/elapsed.Seconds(), float64(to.cpuCount)-(to.usedCPUSeconds-from.usedCPUSeconds)/elapsed.Seconds())
-	return min(int(idle+1-minIdleCPUFraction), int(to.freeBytes/bytesPerSystem))
+	unusedQuota := float64(to.cpuCount) - (to.usedCPUSeconds-from.usedCPUSeconds)/elapsed.Seconds()
+	return max(0, min((to.idleCPUSeconds-from.idleCPUSeconds)/elapsed.Seconds(), unusedQuota))
 }
 
 // takeSample measures the machine's load. If the operating system does not provide the numbers, the sample shows

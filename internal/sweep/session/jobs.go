@@ -41,6 +41,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	s.watchedSchema, s.lastRun = watchedSchema{}, lastRun{shared: shared} // the migrations may change before the next run
 	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), BaseJobCount: s.Options.JobCount, HasCapacity: s.tryReserveCapacity, Log: o.Log}
 	pool.Starts, pool.HasFixedSize = shared.StartMonitor.Status, !s.Options.CanAddJobs
+	pool.BootCost, pool.IdleTime = shared.StartMonitor.BootCost, s.idleTime
 	pool.StartJob = func(ctx context.Context) (sweep.Job, func() error, error) {
 		st, err := s.takeStack(ctx, string(descriptor.Kind))
 		if err != nil {

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/clock"
 	"github.com/outboxtest/outboxtest/internal/sweep"
@@ -97,6 +98,7 @@ type Session struct {
 	// tryReserveCapacity reserves the machine's capacity for one more job, and reports whether there was enough.
 	// The function is nil if the number of jobs is fixed.
 	tryReserveCapacity  func() bool
+	idleTime            func() time.Duration
 	spares              *spareStacks
 	ports               *trial.Ports
 	containers          *trial.Containers
@@ -184,7 +186,8 @@ func (s *Session) startStacks(ctx context.Context) error {
 	// the harness cannot measure. Those operating systems also limit shared memory so much that only a few servers
 	// can run.
 	if s.Options.CanAddJobs && runtime.GOOS == "linux" {
-		s.tryReserveCapacity = machine.NewLoadGauge(s.Dir).TryReserve
+		gauge := machine.NewLoadGauge(s.Dir)
+		s.tryReserveCapacity, s.idleTime = gauge.TryReserve, gauge.IdleTime
 	}
 	if s.Options.CanAddJobs {
 		return s.growTo(ctx, 1)
