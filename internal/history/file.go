@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 )
 
 // MaxLine is the length of the longest line of a history, in bytes, without
@@ -101,7 +102,7 @@ func CheckPayload(e Event) error {
 		{KindClock, e.Clock != nil},
 		{KindAlarm, e.Alarm != nil},
 	}
-	known := e.Kind == KindQuiesced || e.Kind == KindRedelivery || e.Kind == KindRelaysHeld || e.Kind == KindEnd
+	known := slices.Contains([]Kind{KindQuiesced, KindRedelivery, KindShortened, KindRelaysHeld, KindEnd}, e.Kind)
 	for _, p := range payloads {
 		switch {
 		case p.kind == e.Kind && !p.present:

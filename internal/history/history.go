@@ -41,6 +41,7 @@ const (
 	KindStall      Kind = "stall"      // the harness itself did not run for a while
 	KindClock      Kind = "clock"      // the target's clock skipped idle time
 	KindRedelivery Kind = "redelivery" // the harness made the broker redeliver the unacknowledged messages early
+	KindShortened  Kind = "shortened"  // the rest of the trial waits as a recheck does
 	KindProbe      Kind = "probe"      // the harness tried to find out why an event or an effect is missing
 	KindAlarm      Kind = "alarm"      // one reading of the manifest's alarm
 	KindDrain      Kind = "drain"      // how the wait for the outbox to drain ended

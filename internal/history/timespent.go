@@ -2,6 +2,7 @@ package history
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -58,4 +59,9 @@ func TimeByActivity(h []Event) map[string]time.Duration {
 		}
 	}
 	return spent
+}
+
+// WasShortened reports whether the trial has begun with the full waits, and has given them up on its way.
+func WasShortened(h []Event) bool {
+	return slices.ContainsFunc(h, func(e Event) bool { return e.Kind == KindShortened })
 }

@@ -86,7 +86,7 @@ func (s *scheduler) runBlamedCell(ctx context.Context, w Worker, chain chainResu
 		s.queue.countChainFailure(c)
 	}
 	purpose, blamed := gate.ForCell, chain.withViolationsOf(index)
-	if w.needsProof(ctx, blamed) {
+	if w.needsProof(ctx, &blamed) {
 		purpose = gate.ForNewBug
 	} else if s.settleIfProven(ctx, w, chain, index, c) { // another worker has just proven it
 		return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -11,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // MaxTries is how often a trial is attempted while the servers fail.
@@ -19,8 +21,11 @@ const MaxTries = gate.MaxTries
 // executeFor executes the trials that the gate asks for, after any that the scenario has had, and returns the one that counts.
 // An interrupted trial comes with the error, and has no judgement.
 func (w Worker) executeFor(ctx context.Context, s scenario.Scenario, p gate.Purpose, given trial.Options, trials ...gate.Trial) (triage.Trial, error) {
-	r, begin := w.run, time.Now()
-	q := r.newQuestion(s, p, given)
+	return w.answer(ctx, w.run.newQuestion(s, p, given), trials...)
+}
+
+func (w Worker) answer(ctx context.Context, q gate.Question, trials ...gate.Trial) (triage.Trial, error) {
+	r, p, begin := w.run, q.Purpose, time.Now()
 	d := gate.Decide(q, trials)
 	for d.Step == gate.Execute {
 		if len(trials) > 0 {
@@ -35,19 +40,26 @@ func (w Worker) executeFor(ctx context.Context, s scenario.Scenario, p gate.Purp
 		}
 		trials, q.Confirmed, q.DeclinesByItself = append(trials, t), r.realWaits.confirmedProperties(), r.declinesByItself.Load()
 		if d = gate.Decide(q, trials); !d.Reason.VoidsTrial() {
-			r.progress.countTrial(history.TimeByActivity(t.History), given.IsRecheck)
+			r.progress.countTrial(history.TimeByActivity(t.History), q.Given.IsRecheck)
 		}
 	}
 	t := trials[d.Index]
 	t.Judgement, t.HasUnprovenFailure = d.Judgement, d.Step == gate.SayUnknown
-	if isLikeReplay := trials[0].IsFromStandingSystem || p == gate.ForCell && trials[0].IsShortened; d.Index > 0 && isLikeReplay {
-		t.Replays = triage.Replay{Properties: triage.ViolatedProperties(trials[0].Judgement), Took: time.Since(begin) / time.Duration(len(trials))}
+	isLikeReplay := func(t gate.Trial) bool {
+		return t.Stray == trial.NotStrayed && (t.IsFromStandingSystem || p == gate.ForCell && t.IsShortened)
+	}
+	if i := slices.IndexFunc(trials[:d.Index], isLikeReplay); i >= 0 {
+		t.Replays = triage.Replay{Properties: triage.ViolatedProperties(trials[i].Judgement), Took: time.Since(begin) / time.Duration(len(trials))}
 	}
 	switch {
 	case t.Err != nil:
 		return triage.Trial{}, t.Err
 	case t.InfraErr != nil:
 		return t.Trial, w.checkServers(ctx, t.Trial)
+	}
+	wasSuspected := func(t gate.Trial) bool { return t.HasSeemedLost && history.WasShortened(t.History) }
+	if t.Judgement.Verdict != properties.Fail && slices.ContainsFunc(trials, wasSuspected) {
+		r.hasRepairedLate.Store(true)
 	}
 	r.realWaits.add(d)
 	r.memories.learnFrom(q.Scenario.Route, trials, d)
@@ -69,10 +81,13 @@ func (w Worker) executeDecision(ctx context.Context, p gate.Purpose, d gate.Deci
 	}
 	t.HasUnsentRow = t.IsFromStandingSystem && r.leftovers.hasUnsentRow(t.History)
 	mayBeWellKnown := t.IsShortened || t.IsFromStandingSystem && len(triage.ViolatedProperties(t.Judgement)) > 0
-	t.IsWellKnown = mayBeWellKnown && r.Findings.AcceptsShortenedTrial(t.Trial, p == gate.ForExploring)
-	if t.IsWellKnown && p == gate.ForCell {
-		t.IsWellKnown = !w.needsProof(ctx, t.Trial)
+	if mayBeWellKnown && p == gate.ForCell && t.Stray == trial.NotStrayed {
+		mayBeWellKnown = !w.needsProof(ctx, &t.Trial)
 	}
+	if history.WasShortened(t.History) { // its scenario may be worth saving, which needs the full waits
+		mayBeWellKnown = mayBeWellKnown && r.Findings.ExpectsViolation(t.Scenario, p == gate.ForExploring)
+	}
+	t.IsWellKnown = t.IsProvenByItsLines || mayBeWellKnown && r.Findings.AcceptsShortenedTrial(t.Trial, p == gate.ForExploring)
 	if p == gate.ForRecording {
 		step := findFailedDoctorStep(r.Target, t.Trial)
 		t.IsDiagnosed = step != nil && step.Certain

@@ -25,9 +25,13 @@ func (r *Run) newQuestion(s scenario.Scenario, p gate.Purpose, given trial.Optio
 	if p == gate.ForRecording && r.needsFirstUse(s) {
 		use = use.OnBoot()
 	}
+	expectsViolation := func() bool { return r.Findings.ExpectsViolation(s, p == gate.ForExploring) }
 	return gate.Question{
 		Scenario: s, Purpose: p, Given: given,
-		ExpectsViolation: r.Findings.ExpectsViolation(s, p == gate.ForExploring),
+		ExpectsViolation: expectsViolation(),
+		MayShortenWaits: func(needsBootAnyway bool) bool {
+			return needsBootAnyway && !r.hasRepairedLate.Load() || expectsViolation()
+		},
 		HasLease:         r.hasSeenLateDelivery.Load() || r.hasWaitedOutLease.Load(),
 		IsDrainStated:    r.Target.Drain.IsStated(),
 		DeclinesByItself: r.declinesByItself.Load(),

@@ -77,24 +77,32 @@ func (w Worker) searchPlacesEarly(b places.Bug) {
 		return
 	}
 	p.early.Go(func() {
-		p.turn.Lock()
-		defer p.turn.Unlock()
 		worker, ok := p.run.Pool.Acquire(p.ctx)
 		if !ok {
 			return
 		}
 		defer p.run.Pool.Release(worker)
-		finder := p.finderOf(b)
-		before := *finder
-		found, _ := p.findOn(p.run.Pool.jobOfWorker(worker))(b)
-		if len(found) == 0 {
-			*finder = before
-		}
-		if lines := report.PlacesInOneLine(found); lines != "" {
+		if lines := report.PlacesInOneLine(p.findEarly(p.run.Pool.jobOfWorker(worker), b)); lines != "" {
 			p.run.progress.reportFinding("the code that violates " + b.Property + ": " + lines)
 		}
-		finder.ForgetFailedTrials()
 	})
+}
+
+// findEarly searches while other trials run. It finds nothing for a nil search.
+func (p *placeSearch) findEarly(job Job, b places.Bug) []report.Place {
+	if p == nil || len(p.folders) == 0 {
+		return nil
+	}
+	p.turn.Lock()
+	defer p.turn.Unlock()
+	finder := p.finderOf(b)
+	before := *finder
+	found, _ := p.findOn(job)(b)
+	if len(found) == 0 {
+		*finder = before
+	}
+	finder.ForgetFailedTrials()
+	return found
 }
 
 func (p *placeSearch) awaitEarlySearches(isInVain bool) {

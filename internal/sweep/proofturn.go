@@ -2,25 +2,33 @@ package sweep
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 )
 
 // One bug fails many cells at about the same time, and its proof takes far longer than a trial with short waits. So a worker that suspects
-// a bug waits for the one that is proving it already.
+// a bug waits for the one that is proving it already. Routes whose bugs have the same cause and the same lines share a proof too.
 
 // proofsUnderWay is safe for concurrent use. The zero value is ready.
 type proofsUnderWay struct {
 	mu   sync.Mutex
-	list []proofUnderWay
+	list []*proofUnderWay
+	// provenCode has the [proofUnderWay.code] of each proof that has succeeded.
+	provenCode []string
+	// announced has the lines that the user has been told.
+	announced []string
 }
 
 type proofUnderWay struct {
 	jobIndex int
 	suspects []triage.Suspect
-	ended    chan struct{}
+	// code names the causes and the lines of the suspects, once all have been found.
+	code  string
+	ended chan struct{}
 }
 
 // beginUnlessTaken returns nil if the job may prove its suspects now, and otherwise a channel that the end of the other proof closes.
@@ -33,34 +41,121 @@ func (p *proofsUnderWay) beginUnlessTaken(jobIndex int, suspects []triage.Suspec
 			return other.ended
 		}
 	}
-	p.list = append(p.list, proofUnderWay{jobIndex, suspects, make(chan struct{})})
+	p.list = append(p.list, &proofUnderWay{jobIndex: jobIndex, suspects: suspects, ended: make(chan struct{})})
 	return nil
+}
+
+// nameCodeUnlessTaken is like [proofsUnderWay.beginUnlessTaken] for the code of the job's suspects.
+func (p *proofsUnderWay) nameCodeUnlessTaken(jobIndex int, code string) <-chan struct{} {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if i := slices.IndexFunc(p.list, func(other *proofUnderWay) bool { return other.code == code }); i >= 0 {
+		return p.list[i].ended
+	}
+	if i := p.indexOf(jobIndex); i >= 0 {
+		p.list[i].code = code
+	}
+	return nil
+}
+
+func (p *proofsUnderWay) indexOf(jobIndex int) int {
+	return slices.IndexFunc(p.list, func(proof *proofUnderWay) bool { return proof.jobIndex == jobIndex })
+}
+
+// noteResult takes the trial that counts for the job's cell.
+func (p *proofsUnderWay) noteResult(jobIndex int, t triage.Trial) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	isRefuted := func(s triage.Suspect) bool { return !triage.Violates(t.Judgement, s.Property) }
+	if i := p.indexOf(jobIndex); i >= 0 && p.list[i].code != "" && !slices.ContainsFunc(p.list[i].suspects, isRefuted) {
+		p.provenCode = append(p.provenCode, p.list[i].code)
+	}
+}
+
+func (p *proofsUnderWay) isProven(code string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Contains(p.provenCode, code)
+}
+
+// isNews reports whether the user has yet to be told the text.
+func (p *proofsUnderWay) isNews(text string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	isNew := !slices.Contains(p.announced, text)
+	if isNew {
+		p.announced = append(p.announced, text)
+	}
+	return isNew
 }
 
 func (p *proofsUnderWay) end(jobIndex int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if i := slices.IndexFunc(p.list, func(proof proofUnderWay) bool { return proof.jobIndex == jobIndex }); i >= 0 {
+	if i := p.indexOf(jobIndex); i >= 0 {
 		close(p.list[i].ended)
 		p.list = slices.Delete(p.list, i, i+1)
 	}
 }
 
-// needsProof reports whether the trial seems to show a bug that the run has not proven. It waits for at most one other proof. If that
-// one fails, the short waits may have caused all these violations, and their trials need not run one after another.
-func (w Worker) needsProof(ctx context.Context, t triage.Trial) bool {
-	suspects := w.newTriager().NewSuspects(ctx, t)
+// needsProof reports whether the trial seems to show a bug that the run has not proven. It waits for at most one other proof of each
+// kind. If that one fails, the short waits may have caused all these violations, and their trials need not run one after another.
+func (w Worker) needsProof(ctx context.Context, t *triage.Trial) bool {
+	suspects := w.newTriager().NewSuspects(ctx, *t)
 	if len(suspects) == 0 || w.proofs == nil {
 		return len(suspects) > 0
 	}
+	w.run.keepLogsIfViolated(t)
 	w.proofs.end(w.jobIndex) // two workers must not wait for each other
-	ended := w.proofs.beginUnlessTaken(w.jobIndex, suspects)
-	if ended == nil {
+	if ended := w.proofs.beginUnlessTaken(w.jobIndex, suspects); ended != nil {
+		w.run.Pool.lendJob(w.jobIndex, func() { awaitClose(ctx, ended) })
+		if suspects = w.newTriager().NewSuspects(ctx, *t); len(suspects) == 0 {
+			return false
+		}
+	}
+	code := w.showSuspects(*t, suspects)
+	if code == "" {
 		return true
 	}
+	if ended := w.proofs.nameCodeUnlessTaken(w.jobIndex, code); ended != nil {
+		awaitClose(ctx, ended)
+	}
+	t.IsProvenByItsLines = w.proofs.isProven(code) && len(suspects) == len(triage.ViolatedProperties(t.Judgement))
+	return !t.IsProvenByItsLines
+}
+
+func awaitClose(ctx context.Context, closed <-chan struct{}) {
 	select {
-	case <-ended:
+	case <-closed:
 	case <-ctx.Done():
 	}
-	return len(w.newTriager().NewSuspects(ctx, t)) > 0
+}
+
+// showSuspects tells the user at once what has been seen, and then its lines. It returns their [proofUnderWay.code], or "".
+func (w Worker) showSuspects(t triage.Trial, suspects []triage.Suspect) (code string) {
+	tell := func(text string) {
+		if route := t.Scenario.Route; route != "" {
+			text = route + ": " + text
+		}
+		if w.proofs.isNews(text) {
+			w.run.progress.reportFinding(text)
+		}
+	}
+	areAllFound := true
+	for _, s := range suspects {
+		tell(fmt.Sprintf("suspect, not proven yet: %s (%s)", s.Violation.Summary, s.Property))
+		found := w.run.places.findEarly(w.run.Pool.jobOfWorker(w.jobIndex), t.Bug(s.Property, s.Violation))
+		if lines := report.PlacesInOneLine(found); lines != "" {
+			tell("the code of that suspect: " + lines)
+		}
+		areAllFound = areAllFound && len(found) > 0
+		code += fmt.Sprintln(s.Property, s.Seen.Sighting.Cause)
+		for _, place := range found {
+			areAllFound, code = areAllFound && len(place.Lines) > 0, code+fmt.Sprintln(place.Lines)
+		}
+	}
+	if !areAllFound {
+		return ""
+	}
+	return code
 }

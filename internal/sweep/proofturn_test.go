@@ -34,3 +34,24 @@ func TestAWorkerWaitsOnlyForAProofOfAllThatItSuspects(t *testing.T) {
 		t.Error("a proof that has ended still holds a worker up")
 	}
 }
+
+func TestRoutesShareAProofOnlyIfItHasShownTheSameCode(t *testing.T) {
+	suspectIn := func(route string) []triage.Suspect {
+		return []triage.Suspect{{Property: properties.NoLostEvent, Seen: report.Violation{Sighting: report.Sighting{Cause: "no-outbox-row", Route: route}}}}
+	}
+	for wasProven, result := range map[bool]answer{true: loss("o1"), false: {}} {
+		var p proofsUnderWay
+		for job, route := range []string{"POST /a", "POST /b", "POST /c"} {
+			if p.beginUnlessTaken(job, suspectIn(route)) != nil {
+				t.Fatalf("%s waits before its lines are known", route)
+			}
+		}
+		if p.nameCodeUnlessTaken(0, "mail.py:7") != nil || p.nameCodeUnlessTaken(1, "mail.py:7") == nil || p.nameCodeUnlessTaken(2, "hook.py:9") != nil {
+			t.Fatal("only the second route should wait")
+		}
+		p.noteResult(0, triage.Trial{Judgement: result.judgement})
+		if p.isProven("mail.py:7") != wasProven || p.isProven("hook.py:9") {
+			t.Errorf("after a proof that has shown the loss (%t), the proven code is %q", wasProven, p.provenCode)
+		}
+	}
+}

@@ -194,7 +194,7 @@ func (r *Run) wouldRepeatDualWrite(c plan.Cell) bool {
 	if !r.Options.Quick || !r.lacksOutbox(c.Scenario) || c.Fault.Target().Is(faults.Consumer) {
 		return false
 	}
-	return r.Findings.HasProvenDualWrite(r.routeOf(c.Scenario).Name)
+	return r.Findings.HasProven(r.routeOf(c.Scenario).Name, report.IsDualWrite)
 }
 
 // whyRunIsLeftOut returns a reason if a fault-free trial of a route has not repeated what was learned. That is no bug of the target,

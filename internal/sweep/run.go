@@ -128,6 +128,8 @@ type Run struct {
 	// hasWaitedOutLease is true once a trial has passed after its publisher had polled past an event for a long time. A
 	// slow poller is probed so late that a lease of half a minute ends first, and no event is ever late.
 	hasWaitedOutLease atomic.Bool
+	// hasRepairedLate is true once an output has seemed lost in a standing system, and its scenario has not failed.
+	hasRepairedLate atomic.Bool
 	// hasOverrunBudget is true once a trial has gone on beyond the time budget, because an event or effect was overdue.
 	hasOverrunBudget atomic.Bool
 }

@@ -97,6 +97,8 @@ func (s *scheduler) needsTrial(c plan.Cell) bool {
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonAlreadyFailed)
 	case r.wouldRepeatDualWrite(c):
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonNoOutbox)
+	case c.FollowsClaim && r.Findings.HasProven(c.Scenario.Route, report.IsPlainEarlyMark):
+		s.setCellStatus(c, report.NotApplicable, plan.ReasonMarkedEarly)
 	default:
 		return true
 	}

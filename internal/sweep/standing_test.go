@@ -34,8 +34,8 @@ func TestOnlyACleanPassCountsFromAStandingSystem(t *testing.T) {
 		"a pass":                  {answer{}, "standing standing standing"},
 		"a loss without a fault":  {loss("o1"), "standing boot standing boot boot"},
 		"no verdict":              {unknown("the token has expired"), "standing boot standing boot standing boot"},
-		"a request that did less": {answer{stray: trial.DidLess}, "standing boot new-app boot boot"},
-		"a refused request":       {answer{stray: trial.Refused}, "standing boot standing boot new-app boot"},
+		"a request that did less": {answer{stray: trial.DidLess}, "standing new-app boot new-app boot boot"},
+		"a refused request":       {answer{stray: trial.Refused}, "standing new-app boot standing new-app boot new-app boot"},
 	} {
 		r, job := newFakeRun(t, func(attempt call) answer {
 			if attempt.options.System == trial.ReuseSystem {

@@ -51,8 +51,12 @@ func (w Worker) ExecuteCell(ctx context.Context, c plan.Cell) (triage.Trial, err
 	if c.FollowsHazard {
 		purpose = gate.ForNewBug
 	}
-	t, err := w.executeFor(ctx, c.Scenario, purpose, trial.Options{})
-	t.FollowsHazard = c.FollowsHazard
+	q := w.run.newQuestion(c.Scenario, purpose, trial.Options{})
+	q.SkipsFirstUse = w.run.Options.Quick && c.MayNotRecur && c.Fault.Do == faults.Cut
+	t, err := w.answer(ctx, q)
+	if t.FollowsHazard = c.FollowsHazard; w.proofs != nil {
+		w.proofs.noteResult(w.jobIndex, t)
+	}
 	return t, err
 }
 
@@ -95,7 +99,7 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 	if interruption != nil {
 		return triage.Trial{}, interruption
 	}
-	t := triage.Trial{Outcome: out, Scenario: s, Judgement: judgement, IsShortened: o.IsRecheck}
+	t := triage.Trial{Outcome: out, Scenario: s, Judgement: judgement, IsShortened: o.IsRecheck || history.WasShortened(out.History)}
 	if o.ShouldRunSegment != nil && out.History != nil {
 		t.Scenario = out.PlayedScenario
 	}
@@ -103,11 +107,7 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 	if !out.NeedsRealClock {
 		w.run.skippedTime.Add(int64(skipped))
 	}
-	var took time.Duration
-	if n := len(out.History); n > 0 {
-		took = out.History[n-1].At
-	}
-	w.run.Options.Log.Debug("trial", "job", w.jobIndex, "real", (took - skipped).Round(time.Millisecond), "skipped", skipped.Round(time.Second),
+	w.run.Options.Log.Debug("trial", "job", w.jobIndex, "real", out.Took.Round(time.Millisecond), "skipped", skipped.Round(time.Second),
 		"standing", out.IsFromStandingSystem, "starts", report.StartsOf(out.History).Total, "verdict", t.Judgement.Verdict, "route", s.Route, "last", t.Describe(string(s.Pace)))
 	targetErr, isTargetErr := errors.AsType[*trial.TargetError](err)
 	_, isPreparationErr := errors.AsType[*trial.PreparationError](err)

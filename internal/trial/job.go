@@ -17,6 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
@@ -158,10 +159,21 @@ func (j *Job) Execute(ctx context.Context, s scenario.Scenario, baseline *proper
 	return j.executeWithAcceptedLogin(ctx, func() *trial { return &trial{scenario: s, baseline: baseline, options: o} })
 }
 
+// executeWithBearableSteps executes a new trial if the long steps of the clock have spoiled the first. Its steps are short then.
+func (j *Job) executeWithBearableSteps(ctx context.Context, t *trial, newTrial func() *trial) (Outcome, error) {
+	out, err := j.execute(ctx, t)
+	if !t.skipper.HasLostWorker() || ctx.Err() != nil {
+		return out, err
+	}
+	j.launcher.Log.Debug("trial repeated", "reason", "a master has replaced its worker")
+	return j.execute(ctx, newTrial())
+}
+
 // execute gives the trial a system, runs it, and ends or keeps that system.
 func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	ctx, t.cancel = context.WithCancelCause(ctx)
 	defer t.cancel(nil)
+	defer func(begin time.Time) { out.Took = time.Since(begin) }(time.Now())
 	if j.Watch != nil {
 		t.watcher = j.Watch()
 		defer func() { t.watcher.Ended(out) }()
@@ -226,7 +238,7 @@ func (j *Job) runInSystem(ctx context.Context, t *trial, out *Outcome) error {
 		out.Stray, err = t.findStray(ctx, out.History)
 	}
 	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
-	out.WasEventPassedOver, out.NeedsRealClock = t.drain.WasEventPassedOver, t.skipper.IsSpoiled()
+	out.WasEventPassedOver, out.HasSeemedLost, out.NeedsRealClock = t.drain.WasEventPassedOver, t.drain.HasSeemedLost, t.skipper.IsSpoiled()
 	out.Observations.Refused, out.Observations.RefusedTLSByRole = t.instances.DescribeRefused(), t.instances.RefusedTLSByRole()
 	out.Observations.RefusedOfPublisher = t.instances.RefusedAddrsOf(j.launcher.PublisherRole())
 	out.Observations.MergedDatabases = t.instances.MergedDatabases(j.launcher.Target.Manifest)
@@ -285,6 +297,9 @@ type Options struct {
 	// then counts as lost after a fifth of the usual time. Such a trial must not decide a target's verdict, and
 	// its history must not be shown to the user.
 	IsRecheck bool
+	// MayShortenWaits is asked while something is overdue, and turns the rest of the trial into a recheck by returning true. The argument
+	// says that an output seems lost in a standing system, where no wait could prove that. The function may be nil.
+	MayShortenWaits func(needsBootAnyway bool) bool
 	// UseFullAckTimeout lets the broker wait for the consumers' whole acknowledgement timeout before it redelivers.
 	// Other trials shorten the timeout to one second. A trial with a shortened timeout cannot prove a violation.
 	UseFullAckTimeout bool
@@ -342,12 +357,23 @@ type Options struct {
 	OnWork func(what string, left time.Duration)
 }
 
+// ShortensWaitsAt reports whether a trial that has this outlook goes on as a recheck.
+func (o Options) ShortensWaitsAt(now outlook.Outlook, isInStandingSystem bool) bool {
+	isOver := now.Step == outlook.Finish || now.Step == outlook.GiveUp
+	if o.MayShortenWaits == nil || isOver || !now.IsOverdue && !now.SeemsLost {
+		return false
+	}
+	return o.MayShortenWaits(now.SeemsLost && isInStandingSystem)
+}
+
 // Outcome is the result of one trial.
 type Outcome struct {
 	History []properties.Event
 	// PlayedScenario is the scenario without the segments that [Options.ShouldRunSegment] skipped. The history shows a run
 	// of this scenario.
 	PlayedScenario scenario.Scenario
+	// Took is the real time of the trial, with its boot.
+	Took time.Duration
 	// LogsDir is the folder with the log of each instance. The job removes the folder at its next boot.
 	LogsDir string
 	// DrainedSegmentCount is the number of segments in which all faults fired and the outbox then drained.
@@ -360,6 +386,8 @@ type Outcome struct {
 	// WasEventPassedOver is true if the publisher polled past a missing event for ten deadlines. If the trial has passed
 	// all the same, the event's row probably had a lease.
 	WasEventPassedOver bool
+	// HasSeemedLost is true if a wait has had [outlook.Outlook.SeemsLost].
+	HasSeemedLost bool
 	// NeedsRealClock is true if the trial has skipped time, and a part of the target has not followed. The caller must execute
 	// the scenario again, and the job then uses the real clock.
 	NeedsRealClock bool

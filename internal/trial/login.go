@@ -58,12 +58,12 @@ func (j *Job) executeWithAcceptedLogin(ctx context.Context, newTrial func() *tri
 	}
 	t := newTrial()
 	if !mayChange || j.login.isSettled.Load() {
-		return j.execute(ctx, t)
+		return j.executeWithBearableSteps(ctx, t, newTrial)
 	}
 	attempt, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	t.loginWatcher = &loginWatcher{onRefusal: func() { cancel(errMD5Refused) }, hasLoggedIn: map[faults.Link]bool{}}
-	out, err := j.execute(attempt, t)
+	out, err := j.executeWithBearableSteps(attempt, t, newTrial)
 	if errors.Is(context.Cause(attempt), errMD5Refused) {
 		j.login.needsSCRAM.Store(true)
 		return j.executeWithAcceptedLogin(ctx, newTrial)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
@@ -154,7 +155,8 @@ func (t *trial) createRemainingComponents(j *Job) {
 	if t.isOnClock {
 		t.skipper = skipper.New(skipper.Config{
 			Choice: j.clockChoice, HasSkippedBefore: t.isInStandingSystem, AreFaultsWaiting: func() bool { return t.nemesis.AreFaultsWaiting() }, IsDelayingPublish: t.isDelayingPublish,
-			Stack: l.Stack, Stream: t.stream, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime, Leases: t.prober.Leases,
+			MayStopProcesses: t.live == nil && !pausesProcess(t.scenario),
+			Stack:            l.Stack, Stream: t.stream, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime, Leases: t.prober.Leases,
 		})
 	}
 	t.nemesis = nemesis.New(nemesis.Config{
@@ -167,6 +169,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		Limits: t.limits, PublisherRole: l.PublisherRole(), Probe: t.prober.Probe, ReadLeases: t.prober.Leases.Read, OnWait: t.options.OnWait, OnWork: t.options.OnWork,
 		ShouldSkipWaitBetweenSteps: progress.ShouldSkipNextWait, Board: t.proxyBoard, Stream: t.stream, Instances: g, Health: t.health, Recorder: t.recorder,
 		Ledgers: t.ledgers, Connections: t.connections, Skipper: t.skipper, Log: l.Log,
+		ShortensWaitsAt: func(o outlook.Outlook) bool { return t.options.ShortensWaitsAt(o, t.isInStandingSystem) },
 	})
 	if !t.limits.HasFaults {
 		t.cannotConnect = j.cannotConnect
@@ -197,6 +200,10 @@ func (t *trial) createRemainingComponents(j *Job) {
 	if t.options.IsRecheck && j.startedTrialCount%2 == 1 {
 		t.workload.StepDelay = recheckStepDelay
 	}
+}
+
+func pausesProcess(s scenario.Scenario) bool {
+	return slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Do == faults.Pause })
 }
 
 // holdsTransactionLong reports whether the harness may make a call time out. A process that exits then has a reason to.

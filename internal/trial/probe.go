@@ -34,6 +34,8 @@ type prober struct {
 	HasNoExtraOrder bool
 	// PlacedOrders are the tokens of the extra orders so far.
 	PlacedOrders []string
+	// HasRestarted is true once a probe has restarted a role.
+	HasRestarted bool
 	// PlaceOrder places an order and waits for the app's answer.
 	PlaceOrder func(context.Context, scenario.Order)
 	// AgeServices is [target.Group.AgeServices] for the trial's destinations.
@@ -89,6 +91,7 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	p.series, p.missedSteps = moveSeries{}, nil
 	p.Nemesis.Health.TolerateTargetErrors()
 	if probe.Kind == history.ProbeRestart {
+		p.HasRestarted = true
 		p.Leases.Forget()
 		p.record(probe)
 		if probe.WithConsumer {

@@ -229,10 +229,16 @@ func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) 
 	if complete && !t.drain.HasUnfiredFault() {
 		t.drainedSegmentCount++
 	}
-	isOver := complete || result.Basis == properties.BasisPendingZero
-	t.isAtRest = isOver && result.Restless+result.Requeued == ""
+	t.isAtRest = IsAtRest(result, complete, t.prober.HasRestarted)
 	t.recordDrain(result)
 	return complete, t.readAlarmAfterDrain(ctx, complete)
+}
+
+// IsAtRest reports whether the last wait has shown that the target has nothing left to do. After a probe's restart, no process
+// remembers what is missing.
+func IsAtRest(last properties.Drain, isComplete, hasProbeRestarted bool) bool {
+	isOver := isComplete || last.Basis == properties.BasisPendingZero || last.Basis != properties.BasisNone && hasProbeRestarted
+	return isOver && last.Restless+last.Requeued == ""
 }
 
 // recordDrain records how the trial's last wait for the outbox ended.

@@ -22,7 +22,7 @@ type quickRun struct {
 	trialCount int
 }
 
-func planQuickRun(t *testing.T, bug Bug, dir string) *quickRun {
+func planQuickRun(t *testing.T, bug Bug, dir string, watchers ...func(sweep.Progress)) *quickRun {
 	t.Helper()
 	d, r := ordinaryDraw(), &quickRun{}
 	if d.Bug = bug; bug == LeaseNeverEnds {
@@ -35,6 +35,9 @@ func planQuickRun(t *testing.T, bug Bug, dir string) *quickRun {
 	job := &Job{Outbox: d.Outbox, Target: target, Clock: &trial.ClockChoice{}, OnTrial: func(trial.Outcome, error) { r.trialCount++ }}
 	t.Cleanup(func() { _ = job.EndSystem() })
 	o := sweep.Options{Orders: 3, Quick: true, Faults: []faults.Kind{faults.Kill, faults.Cut}, MaxChainLength: 32, SkipShrinking: true, OutputDir: dir, Log: slog.New(slog.DiscardHandler)}
+	for _, watch := range watchers {
+		o.Progress = watch
+	}
 	r.Run = sweep.New(target, o, sweep.Servers{Broker: d.Broker, Clock: job.Clock, TempDir: dir}, &sweep.Pool{Jobs: []sweep.Job{job}}, time.Now())
 	if err := r.Recorder.RecordRuns(t.Context(), plan.RunStepwise); err != nil {
 		t.Fatal(err)

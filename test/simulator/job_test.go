@@ -54,7 +54,7 @@ func (j *Job) Execute(_ context.Context, s scenario.Scenario, baseline *history.
 	}
 	t := &playedTrial{options: o, world: next, keepsSystem: o.System != trial.BootAndEnd && trial.CanShareSystem(target, s)}
 	isInStandingSystem := j.takeSystem(t, s)
-	t.leases.IsStrict = o.KeepsLeases
+	t.isInStandingSystem, t.leases.IsStrict = isInStandingSystem, o.KeepsLeases
 	limits := trial.LimitsFor(target, s, o)
 	head := &history.Trial{
 		Version: history.Version, Target: j.Target.Name, Consumers: []string{consumerName}, Promise: limits.DeadlineForProof(), OrderTable: "orders",
@@ -79,6 +79,7 @@ func (j *Job) Execute(_ context.Context, s scenario.Scenario, baseline *history.
 	trial.WriteScenarioToHeader(head, s)
 	head.Orders = append(head.Orders, t.extraOrders...)
 	out := trial.Outcome{History: t.events, PlayedScenario: s, DrainedSegmentCount: t.drainedCount, WasEventPassedOver: t.wasEventPassedOver}
+	out.HasSeemedLost = t.hasSeemedLost
 	if out.IsFromStandingSystem = isInStandingSystem; isInStandingSystem {
 		out.Stray = t.findStray()
 	}
@@ -94,6 +95,9 @@ type playedTrial struct {
 	extraOrders        []string
 	drainedCount       int
 	wasEventPassedOver bool
+	hasSeemedLost      bool
+	isInStandingSystem bool
+	hasRestarted       bool
 	keepsSystem        bool
 	isAtRest           bool
 	err                error
@@ -120,7 +124,7 @@ func (t *playedTrial) playSegments(all []scenario.Segment) (played []scenario.Se
 		t.record(history.Event{Kind: history.KindProblem, Problem: last.Why})
 	}
 	t.record(history.Event{Kind: history.KindDrain, Drain: &last.Drain})
-	t.isAtRest = (last.IsComplete || last.Drain.Basis == history.BasisPendingZero) && last.Drain.Restless == ""
+	t.isAtRest = trial.IsAtRest(last.Drain, last.IsComplete, t.hasRestarted)
 	return played
 }
 
@@ -186,6 +190,9 @@ func (t *playedTrial) wait(purpose outlook.Purpose) outlook.Outlook {
 		t.readLedgers(false)
 		t.forceRedeliveryIfDue()
 		o := t.fold.Ask(outlook.Question{Purpose: purpose, Now: t.now, HasUnfiredFault: t.hasUnfiredFault()})
+		if t.hasSeemedLost = t.hasSeemedLost || o.SeemsLost; t.shortenWaits(o) {
+			continue
+		}
 		if t.wasEventPassedOver = t.wasEventPassedOver || o.IsPassedOver; o.Step == outlook.Wait {
 			t.passTime()
 			continue
@@ -196,10 +203,19 @@ func (t *playedTrial) wait(purpose outlook.Purpose) outlook.Outlook {
 		if t.now += time.Microsecond; o.Step != outlook.Probe {
 			return o
 		}
+		t.hasRestarted = t.hasRestarted || o.Probe.Kind == history.ProbeRestart
 		t.probe(o)
 	}
 	t.err = ErrEndless
 	return outlook.Outlook{Step: outlook.GiveUp, Drain: history.Drain{Basis: history.BasisNone}}
+}
+
+func (t *playedTrial) shortenWaits(o outlook.Outlook) bool {
+	shortens := !t.fold.Limits.Recheck && t.options.ShortensWaitsAt(o, t.isInStandingSystem)
+	if shortens {
+		t.record(history.Event{Kind: history.KindShortened})
+	}
+	return shortens
 }
 
 func (w *world) forceRedeliveryIfDue() {

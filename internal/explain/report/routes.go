@@ -65,8 +65,13 @@ func IsInRelay(s Sighting) bool {
 }
 
 // IsDualWrite reports whether the cause is an event that has no row in its request's transaction.
-func IsDualWrite(s Sighting) bool {
-	return s.Cause == "no-outbox-row" || s.Cause == "published-uncommitted"
+func IsDualWrite(v Violation) bool {
+	return v.Sighting.Cause == "no-outbox-row" || v.Sighting.Cause == "published-uncommitted"
+}
+
+// IsPlainEarlyMark reports whether one plain fault shows a relay that marks a row before it has passed the event on.
+func IsPlainEarlyMark(v Violation) bool {
+	return HasPlainFault(v) && (v.Sighting.Cause == "marked-before-publish" || v.Sighting.Cause == "marked-before-handover")
 }
 
 // isInOtherRouteThan also knows code that serves several routes, by its lines.

@@ -142,6 +142,14 @@ func (w hopRules) isPassedOver() bool {
 	return w.now-since > w.Limits.TenDeadlines() && w.relays.polls.countSince(since) > 1
 }
 
+// isForgotten reports whether the hop has owed an output for ten deadlines, and has had no input for it in that time.
+func (w hopRules) isForgotten() bool {
+	if !w.isSettled || !w.isOverdue() {
+		return false
+	}
+	return w.now-max(w.calmSince(w.now), w.health.atWorkSince(w.Role), w.owed.changedAt, w.inputsChangedAt) > w.Limits.TenDeadlines()
+}
+
 func (l *ledgers) debtsOf(role faults.Role) *debts {
 	if role == faults.Consumer {
 		return &l.effects

@@ -50,6 +50,9 @@ type Outlook struct {
 	IsAnythingMissing, IsOverdue bool
 	// IsPassedOver is true if the publisher has polled past a missing event for ten deadlines, as it does while a lease lasts.
 	IsPassedOver bool
+	// SeemsLost is true if only a repair can still bring what is missing: a probe is due, or ten deadlines have passed and the hop has
+	// no input left by its own account.
+	SeemsLost bool
 	// Drain describes the wait for the history. It is set if the wait is over.
 	Drain history.Drain
 }
@@ -149,6 +152,8 @@ func (f *Fold) Observe(e *history.Event) {
 	case e.Probe != nil:
 		f.observeProbe(e)
 		f.lastStepAt, f.health.stalls = e.At, nil
+	case e.Kind == history.KindShortened:
+		f.Limits.Recheck = true
 	case e.Kind == history.KindRedelivery:
 		f.consumers.observeForcedRedelivery(e.At, f.ledgers.broker, !f.Limits.Recheck && f.firstExperiment() == nil)
 	}
@@ -174,6 +179,7 @@ func (f *Fold) Ask(q Question) Outlook {
 	switch {
 	case q.Purpose == ForVerdict:
 		f.decideVerdictWait(&o, r, q)
+		o.SeemsLost = o.Step == Probe || w.forHop(f.outboxHop()).isForgotten() || w.forHop(f.consumerHop()).isForgotten()
 	case o.IsAnythingMissing:
 		w.addFor(Deadlines, f.publisher, Indefinitely) // the pace ends such a wait
 	default:

@@ -63,6 +63,9 @@ func Decide(q Question, trials []Trial) Decision {
 		if o, applies := r.repeat(s); applies {
 			// The budget must not cut off the trial that decides about a failure.
 			o.TreatDeliveryAsOverdue = o.TreatDeliveryAsOverdue || slices.ContainsFunc(trials, Trial.hasFailed)
+			if r.reason != StaleApp {
+				o.MayShortenWaits = nil
+			}
 			return Decision{Step: Execute, Scenario: s.scenarioFor(r.reason), Options: o, Reason: r.reason}
 		}
 	}

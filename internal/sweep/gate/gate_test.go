@@ -18,10 +18,11 @@ import (
 )
 
 var (
-	cell     = Question{Purpose: ForCell}
-	chain    = Question{Purpose: ForChain}
-	standing = Question{Purpose: ForCell, System: trial.ReuseSystem}
-	short    = Question{Purpose: ForCell, ExpectsViolation: true}
+	cell      = Question{Purpose: ForCell}
+	chain     = Question{Purpose: ForChain}
+	standing  = Question{Purpose: ForCell, System: trial.ReuseSystem}
+	impatient = Question{Purpose: ForCell, System: trial.ReuseSystem, MayShortenWaits: func(bool) bool { return true }}
+	short     = Question{Purpose: ForCell, ExpectsViolation: true}
 )
 
 var stepsOverLease = has(history.Event{Clock: &history.ClockSkip{By: time.Minute, MayEndLease: true}})
@@ -94,9 +95,20 @@ var rows = map[string]struct {
 	"a remembered request":                    {standing, []traits{{loses}, {}, {loses}}, "standing-system standing-control pass 1"},
 	"a race in a standing system":             {standing, []traits{{loses}, {}}, "standing-system standing-control standing-control unknown 0"},
 	"a memory that the boot's kill has wiped": {standing, []traits{{loses}, {}, {}, {loses}}, "standing-system standing-control standing-control pass 1"},
-	"a cache that hides a bug":                {standing, []traits{{strays}, {loses}}, "standing-system fail 1"},
-	"a cache that skips an event":             {standing, []traits{{strays, loses, wellKnown}, {}}, "standing-system pass 1"},
+	"a cache that hides a bug":                {standing, []traits{{strays}, {loses}}, "stale-app standing-system fail 2"},
+	"a broken pooled connection":              {standing, []traits{{strays, missesFault}, {}}, "stale-app pass 1"},
+	"a cache outside the app":                 {standing, []traits{{strays}}, "stale-app standing-system pass 2"},
+	"a first use that is skipped":             {Question{Purpose: ForCell, System: trial.ReuseSystem, SkipsFirstUse: true}, []traits{{missesFault}, {}}, "unknown 0"},
+	"a first use that gets its boot":          {standing, []traits{{missesFault}, {}}, "inconclusive pass 1"},
+	"a cache that skips an event":             {standing, []traits{{strays, loses, wellKnown}, {}}, "stale-app pass 1"},
 	"no verdict there":                        {standing, []traits{{open}, {}}, "inconclusive pass 1"},
+
+	"a sighting of a loss":            {impatient, []traits{{givesUpWaits, loses}}, "standing-system fail 1"},
+	"a sighting of a known loss":      {impatient, []traits{{givesUpWaits, loses, wellKnown}}, "fail 0"},
+	"a sighting before a late repair": {impatient, []traits{{givesUpWaits, loses}, {seemsLost}}, "standing-system pass 1"},
+	"a sighting of a race":            {impatient, []traits{{givesUpWaits, loses}, {}}, "standing-system standing-control standing-control unknown 0"},
+	"a pass after given up waits":     {impatient, []traits{{givesUpWaits, wellKnown}, {loses}}, "standing-system fail 1"},
+	"a boot that gives up its waits":  {Question{Purpose: ForCell, MayShortenWaits: impatient.MayShortenWaits}, []traits{{givesUpWaits, loses}}, "short-wait fail 1"},
 
 	"a lock that ends":          {cell, []traits{{skips, locks, loses}, {locks}}, "real-timer pass 1"},
 	"a lock in a chain":         {chain, []traits{{skips, locks, loses}, {locks}}, "real-timer pass 1"},

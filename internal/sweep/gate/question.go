@@ -53,6 +53,8 @@ type Question struct {
 
 	// ExpectsViolation is true if similar faults have proven a bug, which a much shorter wait shows again.
 	ExpectsViolation bool
+	// MayShortenWaits is [trial.Options.MayShortenWaits] for the first trial.
+	MayShortenWaits func(needsBootAnyway bool) bool
 	// HasLease is true if the target would spend ten deadlines in each trial that interrupts its work.
 	HasLease bool
 	// IsDrainStated is true if the manifest states a deadline. No timer then excuses a longer wait.
@@ -62,6 +64,8 @@ type Question struct {
 	// System and NewApp say how a trial of the scenario may use the standing system.
 	System trial.SystemUse
 	NewApp bool
+	// SkipsFirstUse means that the fault is not worth a boot if only a new process makes its request, such as a driver's look at the catalog.
+	SkipsFirstUse bool
 	// Confirmed lists the properties whose violation has outlasted a real timer in this run.
 	Confirmed []string
 }
@@ -97,6 +101,9 @@ func (q Question) fastOptions() trial.Options {
 	isPlanned := p.testsOneCell() || p == ForChain || p == ForIncident
 	if !awaitsRetries(q.Scenario) {
 		o.MoveTimeEarly = q.HasLease && isPlanned
+	}
+	if p.mayShortenWaits() && !o.MoveTimeEarly {
+		o.MayShortenWaits = q.MayShortenWaits
 	}
 	return o
 }

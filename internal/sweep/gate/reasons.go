@@ -19,6 +19,7 @@ const (
 	ClockNotFollowed Reason = "clock-not-followed" // the clock has skipped, and a process or a side service has not followed
 	MissedOverlap    Reason = "missed-overlap"     // the job has only now learned which request commits an order
 	ServersFailed    Reason = "servers-failed"     // a server or the machine kept the trial from finishing
+	StaleApp         Reason = "stale-app"          // a standing app has not done the request as a new one does
 	EndedLease       Reason = "ended-lease"        // a step of the clock or a moved timestamp may have ended a renewed lease, and so have caused the pass
 	RealTimer        Reason = "real-timer"         // a role may have waited for a timer that does not skip
 	MovedTimestamps  Reason = "moved-timestamps"   // a probe that changed the rows may have caused a violation
@@ -31,7 +32,7 @@ const (
 
 // VoidsTrial reports whether the repeat takes the place of the trial before it, which the run then does not count.
 func (r Reason) VoidsTrial() bool {
-	return r == ClockNotFollowed || r == MissedOverlap || r == StandingSystem
+	return slices.Contains([]Reason{ClockNotFollowed, MissedOverlap, StaleApp, StandingSystem}, r)
 }
 
 type rule struct {
@@ -45,6 +46,7 @@ func rules() []rule {
 		{ClockNotFollowed, state.repeatWithoutSkips},
 		{MissedOverlap, state.repeatOverlap},
 		{ServersFailed, state.repeatOnWorkingServers},
+		{StaleApp, state.repeatWithNewApp},
 		{EndedLease, state.repeatKeepingLeases},
 		{RealTimer, state.repeatBeyondTimer},
 		{MovedTimestamps, state.repeatWithoutMove},
@@ -66,17 +68,36 @@ func (s state) repeatOverlap() (trial.Options, bool) {
 	return s.last.Options, s.last.OrdersFailedToOverlap
 }
 
+// repeatWithNewApp costs one start, where a boot costs all. It ends a cache, and a pooled connection that an earlier cut has broken.
+func (s state) repeatWithNewApp() (trial.Options, bool) {
+	o := s.last.Options
+	o.NewApp = true
+	return o, !s.last.Options.NewApp && (s.last.Stray == trial.Refused || s.last.Stray == trial.DidLess)
+}
+
 func (s state) repeatOnBoot() (trial.Options, bool) {
 	t, o := s.last, s.last.Options
 	o.System = o.System.OnBoot()
-	showsNothingNew := t.hasViolation() && t.IsWellKnown && t.Stray == trial.NotStrayed
+	if _, triesNewAppFirst := s.repeatWithNewApp(); triesNewAppFirst || s.hasMissedFirstUse(t) {
+		return o, false
+	}
+	showsEnough := t.hasFailed() || t.hasViolation() && !t.wasShortenedOnItsWay()
+	showsNothingNew := showsEnough && t.IsWellKnown && t.Stray == trial.NotStrayed
 	return o, t.IsFromStandingSystem && !t.isCleanPass() && !showsNothingNew
+}
+
+// hasMissedFirstUse reports whether the trial's only flaw is that a warm process has left out the request that its fault was waiting for.
+func (q Question) hasMissedFirstUse(t Trial) bool {
+	isOtherwiseUsual := t.isJudged() && !t.hasViolation() && !t.TargetMisbehaved && t.Stray == trial.NotStrayed
+	return q.SkipsFirstUse && t.IsFromStandingSystem && !t.AllFaultsFired() && isOtherwiseUsual
 }
 
 func (t Trial) isCleanPass() bool {
 	isInDoubt := t.TargetMisbehaved || t.Stray != trial.NotStrayed || t.HasUnsentRow
-	return t.hasPassed() && !t.hasViolation() && !isInDoubt
+	return t.hasPassed() && !t.hasViolation() && !isInDoubt && !t.wasShortenedOnItsWay()
 }
+
+func (t Trial) wasShortenedOnItsWay() bool { return t.IsShortened && !t.Options.IsRecheck }
 
 func (s state) repeatOnWorkingServers() (trial.Options, bool) {
 	latest := s.trials[max(0, len(s.trials)-MaxTries):]
@@ -140,8 +161,14 @@ func (q Question) mayShortWaitHaveDecided(t Trial) bool {
 	return q.hasShortened(t) && !t.hasPassed()
 }
 
-// hasShortened reports whether the trial's short waits were the gate's choice, and not the caller's.
-func (q Question) hasShortened(t Trial) bool { return t.Options.IsRecheck && !q.Given.IsRecheck }
+// hasShortened reports whether the trial has had short waits because the run has expected a violation. A standing system may have
+// shortened them without that.
+func (q Question) hasShortened(t Trial) bool {
+	if t.wasShortenedOnItsWay() {
+		return !t.IsFromStandingSystem
+	}
+	return t.Options.IsRecheck && !q.Given.IsRecheck
+}
 
 func (t Trial) hasMovedTimeEarly() bool { return t.Options.MoveTimeEarly && t.hasMovedTime() }
 
@@ -179,7 +206,7 @@ func (s state) repeatForVerdict() (trial.Options, bool) { return s.proofIf(s.isI
 
 func (q Question) isInconclusive(t Trial) bool {
 	switch {
-	case t.hasFailed(), q.Purpose.acceptsUnknown(), t.WhyFaultIsImpossible() != "", t.hasReachedLimit():
+	case t.hasFailed(), q.Purpose.acceptsUnknown(), t.WhyFaultIsImpossible() != "", t.hasReachedLimit(), q.hasMissedFirstUse(t):
 		return false
 	case !t.hasPassed():
 		return !t.IsDiagnosed

@@ -37,7 +37,7 @@ func (s state) violationsOf(t Trial) (list []violation) {
 				v.doubt = Declined
 			case timer >= 0 && !slices.Contains(s.Confirmed, p.Property):
 				v.doubt, v.timer = RealTimer, &timers[timer]
-			case s.hasShortened(t) && !t.IsWellKnown, hasMovedEarly && (p.Claimed || p.Warning):
+			case s.hasShortened(t) && !t.IsWellKnown, s.isRepairedLate(t, v), hasMovedEarly && (p.Claimed || p.Warning):
 				v.doubt = ShortWait
 			case t.IsFromStandingSystem && (!t.IsWellKnown || t.Stray != trial.NotStrayed):
 				v.doubt = StandingSystem
@@ -46,6 +46,13 @@ func (s state) violationsOf(t Trial) (list []violation) {
 		}
 	}
 	return list
+}
+
+// isRepairedLate reports whether the waits that a trial has given up explain its violation. They do only if the output has seemed lost
+// on the boot too, and has come all the same. Otherwise the violation may be a race.
+func (s state) isRepairedLate(t Trial, v violation) bool {
+	isLateOnBoot := func(other Trial) bool { return !other.IsFromStandingSystem && other.HasSeemedLost && other.hasPassed() }
+	return t.wasShortenedOnItsWay() && v.isDelay() && slices.ContainsFunc(s.trials, isLateOnBoot)
 }
 
 // isDelay reports whether the violation says that something has not happened in time. More time cannot undo any other, such as a

@@ -77,6 +77,17 @@ func strays(t *Trial) {
 	}
 }
 
+func seemsLost(t *Trial) { t.HasSeemedLost = true }
+
+func givesUpWaits(t *Trial) {
+	t.HasSeemedLost, t.IsShortened = true, t.Options.MayShortenWaits != nil
+}
+
+func missesFault(t *Trial) {
+	open(t)
+	t.History = t.History[:1]
+}
+
 func stallsOnSilence(t *Trial) {
 	t.Judgement.Results = append(t.Judgement.Results, properties.Result{
 		Property: properties.SurvivesSilentConnections, Warning: true, Verdict: properties.Fail, Violations: []properties.Violation{{Outcome: history.Stalled}},

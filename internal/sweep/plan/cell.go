@@ -29,6 +29,9 @@ type Cell struct {
 	IsOffPath bool
 	// ServesOrder is true if the recorded exchange of the fault has named an order. The fault must hit such an exchange.
 	ServesOrder bool
+	// FollowsClaim is true for a cell of the quick plan that kills the relay, or fails its database, between its claim and its last output.
+	// If that claim is the row's mark, all such cells lose the event alike.
+	FollowsClaim bool
 	// FollowsHazard is true for a cell of [HazardCells].
 	FollowsHazard bool
 	// Operation is set if the fault fires during that operation. The scenario then prepares one order, and has the
@@ -105,6 +108,7 @@ const (
 	// the results of shards are merged.
 	ReasonDependsOnTiming   = "an exchange that some fault-free runs have and others have not: the schedule's choice"
 	ReasonDifferentRecovery = "a second fault that did not fire in two trials: the target recovered in another way"
+	ReasonMarkedEarly       = "the relay has already lost an event because it marks the row first"
 	ReasonNoOutbox          = "the route has already failed because it has no outbox"
 	ReasonAlreadyFailed     = "the same fault at the same point has already failed with another order"
 	ReasonAlreadyStalled    = "a silence on the same link has already stalled the role, and this one stalled it too in a trial with short waits"

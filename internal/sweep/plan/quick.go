@@ -171,8 +171,12 @@ func (d *cellBuilder) addQuickCellsOfEachOrder() {
 			addCut(e, m)
 		}
 	}
+	lastingCount := len(d.cells)
 	for _, e := range others {
 		addCut(e, e.ProcessedMoment())
+	}
+	if d.options.HasSingleOrder { // one order does not show which reads belong to the first use of a connection
+		d.markCellsThatMayNotRecur(d.cells[lastingCount:])
 	}
 	d.markCellsOffPath(d.cells[earlierCount:], isOnPath)
 }

@@ -105,7 +105,7 @@ func resendPlan(rec Recording, o Options) RunPlan {
 	} else {
 		d.addAppCells(exchanges)
 	}
-	d.markCellsThatMayNotRecur()
+	d.markCellsThatMayNotRecur(d.cells)
 	return RunPlan{Recording: rec, Cells: WithoutChains(d.cells...)}
 }
 

@@ -97,7 +97,7 @@ func ownCellsOfRoute(run *parsedRun, o Options) []Cell {
 		d.addAppCells(slices.Concat(ofRequest, publishes, ofHandlers))
 	}
 	d.replaceNeedlessKills()
-	d.markCellsThatMayNotRecur()
+	d.markCellsThatMayNotRecur(d.cells)
 	return d.cells
 }
 
@@ -124,10 +124,10 @@ func (d *cellBuilder) replaceNeedlessKills() {
 	d.cells = slices.DeleteFunc(d.cells, isNeedless)
 }
 
-func (d *cellBuilder) markCellsThatMayNotRecur() {
-	for i, c := range d.cells {
+func (d *cellBuilder) markCellsThatMayNotRecur(cells []Cell) {
+	for i, c := range cells {
 		at := d.run.exchanges[d.run.exchangeIndexOf(*c.Fault.At)]
-		d.cells[i].MayNotRecur = !makesLastingChange(at) && !at.Writes()
+		cells[i].MayNotRecur = !makesLastingChange(at) && !at.Writes()
 	}
 }
 

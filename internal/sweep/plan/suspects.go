@@ -39,6 +39,7 @@ func withSuspectsFirst(cells []Cell, run *parsedRun, o Options) []Cell {
 		for _, hop := range eventpath.Hops(run.completedSteps(run.finder().Of(placed[0]))) {
 			d.addSuspectOf(hop)
 		}
+		run.markCellsAfterClaims(cells, placed)
 	}
 	for i, suspect := range d.cells {
 		if at := slices.IndexFunc(cells, func(c Cell) bool { return c.String() == suspect.String() }); at >= 0 {
@@ -49,6 +50,33 @@ func withSuspectsFirst(cells []Cell, run *parsedRun, o Options) []Cell {
 		}
 	}
 	return append(WithoutChains(d.cells...), cells...)
+}
+
+// markCellsAfterClaims sets [Cell.FollowsClaim].
+func (r *parsedRun) markCellsAfterClaims(cells []Cell, orders []string) {
+	for _, order := range orders {
+		for _, h := range eventpath.Hops(r.completedSteps(r.finder().Of(order))) {
+			if h.Kind != history.RelayHop || lastChange(h.Input) == nil || len(h.Outputs) == 0 {
+				continue
+			}
+			for i, c := range cells {
+				cells[i].FollowsClaim = c.FollowsClaim || r.interrupts(c.Fault, lastChange(h.Input), h.Outputs[len(h.Outputs)-1].Last())
+			}
+		}
+	}
+}
+
+// interrupts reports whether the fault kills the process of two exchanges, or fails its database, once the first has been processed and
+// before the second has.
+func (r *parsedRun) interrupts(f faults.Fault, first, second *history.Exchange) bool {
+	i := r.exchangeIndexOf(*f.At)
+	if i < 0 || f.Do != faults.Kill && f.Target().Server != faults.Postgres {
+		return false
+	}
+	at, isProcessed := r.exchanges[i], f.At.Moment != faults.Before
+	isAfterFirst := at.SentIndex > first.SentIndex || at == first && isProcessed
+	isBeforeSecond := at.SentIndex < second.SentIndex || at == second && !isProcessed
+	return at.Program() == first.Program() && isAfterFirst && isBeforeSecond
 }
 
 func (r *parsedRun) isInFirstStep(p faults.Point) bool {

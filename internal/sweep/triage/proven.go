@@ -43,8 +43,9 @@ func (f *Findings) hasOnlyLongFindings(property string) bool {
 
 // Suspect is a violation whose cause the run has not proven.
 type Suspect struct {
-	Property string
-	Seen     report.Violation
+	Property  string
+	Violation properties.Violation
+	Seen      report.Violation
 }
 
 // MayBeSameBug reports whether a proof of the other would cover this one.
@@ -62,7 +63,7 @@ func (tr *Triager) NewSuspects(ctx context.Context, t Trial) (suspects []Suspect
 		seen, isProven := explained.seenIn(t), false
 		tr.Findings.withLock(func() { isProven = len(tr.Findings.proofsOf(p.Property, seen)) > 0 })
 		if err == nil && seen.Sighting.Cause != "" && !isProven {
-			suspects = append(suspects, Suspect{p.Property, seen})
+			suspects = append(suspects, Suspect{p.Property, p.Violations[0], seen})
 		}
 	}
 	return suspects

@@ -17,7 +17,7 @@ func TestEachRouteGetsItsOwnFinding(t *testing.T) {
 			failed := lost(t, `app.0/postgres "commit" #1 after`)
 			failed.Scenario.Route = route
 			seen := explainedViolation{story: &story.Story{Cause: &story.Cause{Name: "no-outbox-row"}}}.seenIn(failed)
-			if f.HasProvenDualWrite(route) != (i == 2) {
+			if f.HasProven(route, report.IsDualWrite) != (i == 2) {
 				t.Errorf("only the third violation follows a proof in its own route, and this is number %d", i+1)
 			}
 			entry := tr.reportEntryIfNewViolation(properties.NoLostEvent, seen, failed)

@@ -69,12 +69,12 @@ func keyInRoute(route, key string) string {
 	return key + " in " + route
 }
 
-// HasProvenDualWrite reports whether a replay has confirmed that the route commits and sends without an outbox row.
-func (f *Findings) HasProvenDualWrite(route string) bool {
+// HasProven reports whether a replay has confirmed a violation of the route that matches.
+func (f *Findings) HasProven(route string, matches func(report.Violation) bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.ContainsFunc(f.allFindings, func(x *finding) bool {
-		return x.reportEntry.Route == route && x.reportEntry.Reproduced.Failed > 0 && report.IsDualWrite(x.reportEntry.Sighting)
+		return x.reportEntry.Route == route && x.reportEntry.Reproduced.Failed > 0 && matches(*x.reportEntry)
 	})
 }
 

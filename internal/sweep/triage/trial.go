@@ -25,6 +25,8 @@ type Trial struct {
 	IsRandom bool
 	// IsShortened is true if the trial had shortened waits. It can then pass, but it proves nothing about what is missing.
 	IsShortened bool
+	// IsProvenByItsLines is true if the trial of another route has proven the same violations at the same lines of code.
+	IsProvenByItsLines bool
 	// FollowsHazard is true if the scenario was planned to turn a hazard into a loss.
 	FollowsHazard bool
 	// Variant is the name of the incident's variant that the trial executes, or "". If WarnsUnless is set, the variant

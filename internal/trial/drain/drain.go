@@ -33,6 +33,8 @@ type Config struct {
 	CannotBeJudged func(events []properties.Event, relaysAreIdle bool) bool
 	// ShouldSkipWaitBetweenSteps reports whether the workload wants to place its next order at once.
 	ShouldSkipWaitBetweenSteps func() bool
+	// ShortensWaitsAt reports whether the rest of the trial should wait as a recheck does.
+	ShortensWaitsAt func(outlook.Outlook) bool
 	// Probe carries out the probe that the outlook calls for, and records it.
 	Probe func(context.Context, outlook.Outlook) error
 	// ReadLeases prepares the probes. It is called in each round in which something is missing.
@@ -63,6 +65,8 @@ type Drain struct {
 	IsVerdictImpossible bool
 	// WasEventPassedOver is true once an outlook has had [outlook.Outlook.IsPassedOver].
 	WasEventPassedOver bool
+	// HasSeemedLost is true once an outlook has had [outlook.Outlook.SeemsLost].
+	HasSeemedLost bool
 
 	transactions      transactionWatch
 	lastVerdictCheck  verdictCheck

@@ -25,6 +25,7 @@ func (d *Drain) wait(ctx context.Context, purpose outlook.Purpose) (outlook.Outl
 		switch {
 		case err != nil:
 			return o, err
+		case d.shortenWaits(o):
 		case o.Step == outlook.Probe:
 			d.Log.Debug("probing", "probe", o.Probe.Kind, "role", o.Probe.Role)
 			d.isProvingViolation = d.isProvingViolation || o.Probe.Kind != history.ProbeTime
@@ -44,11 +45,24 @@ func (d *Drain) wait(ctx context.Context, purpose outlook.Purpose) (outlook.Outl
 	}
 }
 
+// shortenWaits reports whether it has just turned the trial into a recheck, for which the outlook is another.
+func (d *Drain) shortenWaits(o outlook.Outlook) bool {
+	if d.Limits.Recheck || !d.ShortensWaitsAt(o) {
+		return false
+	}
+	d.Limits.Recheck = true
+	d.Recorder.Add(properties.Event{Kind: history.KindShortened})
+	return true
+}
+
 // serveTarget calls [Drain.serveOnServers] unless a server is away. It returns the record of the wait if the trial cannot
 // go on.
 func (d *Drain) serveTarget(ctx context.Context) (record *properties.Drain, err error) {
 	if err := d.Health.Err(); err != nil {
 		return nil, err
+	}
+	if d.Skipper.HasLostWorker() {
+		return &properties.Drain{Basis: properties.BasisNone, Why: "a master has replaced its worker after a long step of the clock"}, nil
 	}
 	if loop := d.Health.CrashLoop(); loop.GiveUpReason != "" {
 		return &properties.Drain{Basis: properties.BasisNone, Why: loop.GiveUpReason, Looping: loop.Instance}, nil
@@ -118,7 +132,7 @@ func (d *Drain) ask(q outlook.Question, stopwatch *recorder.Stopwatch) outlook.O
 	// An event stays overdue, although a restart of its role starts a new deadline. If a probe brings the event along,
 	// the trial still has to end in order, or the stall would not be reported.
 	d.IsDeliveryOverdue.Store(o.IsOverdue || d.isProvingViolation || o.IsAnythingMissing && d.IsDeliveryOverdue.Load())
-	d.WasEventPassedOver = d.WasEventPassedOver || o.IsPassedOver
+	d.WasEventPassedOver, d.HasSeemedLost = d.WasEventPassedOver || o.IsPassedOver, d.HasSeemedLost || o.SeemsLost
 	return o
 }
 

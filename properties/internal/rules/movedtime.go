@@ -27,7 +27,8 @@ func NewMoveReview(f *facts.Facts) MoveReview { return MoveReview{f, map[int]*fa
 // Judge applies the rule, and turns each violation that a move may have caused into a reason for the verdict unknown.
 func (m MoveReview) Judge(rule Rule) Finding {
 	r := rule.Judge(m.facts)
-	if w := m.facts.Trial.Waits; w != nil && w.Recheck { // another trial has proved the violation
+	isRecheck := m.facts.Trial.Waits != nil && m.facts.Trial.Waits.Recheck
+	if len(r.Violations) == 0 || isRecheck || history.WasShortened(m.facts.History.Events) { // another trial has to prove the violation
 		return r
 	}
 	for _, move := range m.facts.Delays.Moves {
