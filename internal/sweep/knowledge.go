@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/sweep/gate"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -22,16 +23,15 @@ func (r *Run) newQuestion(s scenario.Scenario, p gate.Purpose, given trial.Optio
 		s.CountOnlyEvents = r.Target.Event.ExcludesMessages() || s.Route != ""
 	}
 	use, needsNewApp := r.memories.of(s.Route, r.SystemUse())
-	if p == gate.ForRecording && r.needsFirstUse(s) {
+	expectsViolation := func() bool { return r.Findings.ExpectsViolation(s, p == gate.ForExploring) }
+	// A relay often gives up, and a long outage costs more than a boot. So its first trial must be able to prove that.
+	if p == gate.ForRecording && r.needsFirstUse(s) || slices.ContainsFunc(s.Faults, plan.IsLongBrokerOutage) && !expectsViolation() {
 		use = use.OnBoot()
 	}
-	expectsViolation := func() bool { return r.Findings.ExpectsViolation(s, p == gate.ForExploring) }
 	return gate.Question{
 		Scenario: s, Purpose: p, Given: given,
 		ExpectsViolation: expectsViolation(),
-		MayShortenWaits: func(needsBootAnyway bool) bool {
-			return needsBootAnyway && !r.hasRepairedLate.Load() || expectsViolation()
-		},
+		MayShortenWaits:  func(o trial.Overdue) bool { return r.leavesProofToOthers(o) || expectsViolation() },
 		HasLease:         r.hasSeenLateDelivery.Load() || r.hasWaitedOutLease.Load(),
 		IsDrainStated:    r.Target.Drain.IsStated(),
 		DeclinesByItself: r.declinesByItself.Load(),
@@ -39,6 +39,12 @@ func (r *Run) newQuestion(s scenario.Scenario, p gate.Purpose, given trial.Optio
 		NewApp:           needsNewApp,
 		Confirmed:        r.realWaits.confirmedProperties(),
 	}
+}
+
+// leavesProofToOthers reports whether a trial's full waits would be wasted. They prove nothing in a standing system, and on a boot
+// they would probably prove the bug that another trial is proving.
+func (r *Run) leavesProofToOthers(o trial.Overdue) bool {
+	return o.SeemsLost && !r.hasRepairedLate.Load() && (o.IsInStandingSystem || r.proofs.isAnyUnderWay())
 }
 
 // needsFirstUse reports whether a recording has to show what processes do only for their first order, such as to connect. A quick

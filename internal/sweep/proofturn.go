@@ -58,6 +58,12 @@ func (p *proofsUnderWay) nameCodeUnlessTaken(jobIndex int, code string) <-chan s
 	return nil
 }
 
+func (p *proofsUnderWay) isAnyUnderWay() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.list) > 0
+}
+
 func (p *proofsUnderWay) indexOf(jobIndex int) int {
 	return slices.IndexFunc(p.list, func(proof *proofUnderWay) bool { return proof.jobIndex == jobIndex })
 }

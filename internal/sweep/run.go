@@ -118,6 +118,7 @@ type Run struct {
 	operations       operationLearner
 	routes           routeState
 	realWaits        realWaits
+	proofs           proofsUnderWay
 	memories         memories
 	leftovers        leftovers
 	places           *placeSearch // nil unless a person waits for the result

@@ -18,9 +18,8 @@ import (
 // scheduler gives the cells of a queue to the workers, and stores the status of each cell. When a trial shows
 // where a second fault can be injected, the scheduler adds that fault to the queue.
 type scheduler struct {
-	run    *Run
-	queue  *queue
-	proofs proofsUnderWay
+	run   *Run
+	queue *queue
 
 	mu           sync.Mutex // also protects Run.coverage, Run.runPlans and Run.hazardCount
 	secondFaults *SecondFaults
@@ -45,7 +44,7 @@ func (s *scheduler) runAll(ctx context.Context) error {
 	s.progress.update(func() {})
 	awaitWork := func(int) bool { return s.queue.awaitWork() }
 	err := parallel.While(ctx, r.Pool, awaitWork, func(ctx context.Context, worker, _ int) error {
-		w := Worker{run: r, jobIndex: worker, shouldGiveUp: r.ShouldGiveUp, proofs: &s.proofs}
+		w := Worker{run: r, jobIndex: worker, shouldGiveUp: r.ShouldGiveUp, proofs: &r.proofs}
 		for item := s.queue.nextItem(); item != nil; item = s.queue.nextItem() {
 			if executed, err := s.runItem(ctx, w, item); executed {
 				return err
@@ -65,7 +64,7 @@ func (s *scheduler) runAll(ctx context.Context) error {
 // runItem executes a work item, unless the item's first cell no longer needs a trial.
 func (s *scheduler) runItem(ctx context.Context, w Worker, item *workItem) (executed bool, err error) {
 	defer s.queue.finishItem(item)
-	defer s.proofs.end(w.jobIndex)
+	defer s.run.proofs.end(w.jobIndex)
 	switch {
 	case item.faultFreeRun != nil:
 		err = s.recordAndQueueCells(ctx, w.jobIndex, item)

@@ -297,9 +297,8 @@ type Options struct {
 	// then counts as lost after a fifth of the usual time. Such a trial must not decide a target's verdict, and
 	// its history must not be shown to the user.
 	IsRecheck bool
-	// MayShortenWaits is asked while something is overdue, and turns the rest of the trial into a recheck by returning true. The argument
-	// says that an output seems lost in a standing system, where no wait could prove that. The function may be nil.
-	MayShortenWaits func(needsBootAnyway bool) bool
+	// MayShortenWaits is asked while something is overdue, and turns the rest of the trial into a recheck by returning true. It may be nil.
+	MayShortenWaits func(Overdue) bool
 	// UseFullAckTimeout lets the broker wait for the consumers' whole acknowledgement timeout before it redelivers.
 	// Other trials shorten the timeout to one second. A trial with a shortened timeout cannot prove a violation.
 	UseFullAckTimeout bool
@@ -357,13 +356,16 @@ type Options struct {
 	OnWork func(what string, left time.Duration)
 }
 
+// Overdue describes a wait for which an output is late. SeemsLost is that of [outlook.Outlook].
+type Overdue struct{ SeemsLost, IsInStandingSystem bool }
+
 // ShortensWaitsAt reports whether a trial that has this outlook goes on as a recheck.
 func (o Options) ShortensWaitsAt(now outlook.Outlook, isInStandingSystem bool) bool {
 	isOver := now.Step == outlook.Finish || now.Step == outlook.GiveUp
 	if o.MayShortenWaits == nil || isOver || !now.IsOverdue && !now.SeemsLost {
 		return false
 	}
-	return o.MayShortenWaits(now.SeemsLost && isInStandingSystem)
+	return o.MayShortenWaits(Overdue{now.SeemsLost, isInStandingSystem})
 }
 
 // Outcome is the result of one trial.

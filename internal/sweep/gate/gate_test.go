@@ -21,7 +21,7 @@ var (
 	cell      = Question{Purpose: ForCell}
 	chain     = Question{Purpose: ForChain}
 	standing  = Question{Purpose: ForCell, System: trial.ReuseSystem}
-	impatient = Question{Purpose: ForCell, System: trial.ReuseSystem, MayShortenWaits: func(bool) bool { return true }}
+	impatient = Question{Purpose: ForCell, System: trial.ReuseSystem, MayShortenWaits: func(trial.Overdue) bool { return true }}
 	short     = Question{Purpose: ForCell, ExpectsViolation: true}
 )
 
@@ -109,6 +109,10 @@ var rows = map[string]struct {
 	"a sighting of a race":            {impatient, []traits{{givesUpWaits, loses}, {}}, "standing-system standing-control standing-control unknown 0"},
 	"a pass after given up waits":     {impatient, []traits{{givesUpWaits, wellKnown}, {loses}}, "standing-system fail 1"},
 	"a boot that gives up its waits":  {Question{Purpose: ForCell, MayShortenWaits: impatient.MayShortenWaits}, []traits{{givesUpWaits, loses}}, "short-wait fail 1"},
+
+	"a race on such a boot":        {Question{Purpose: ForCell, MayShortenWaits: impatient.MayShortenWaits}, []traits{{givesUpWaits, loses}, {}}, "short-wait unknown 0"},
+	"a late repair on such a boot": {Question{Purpose: ForCell, MayShortenWaits: impatient.MayShortenWaits}, []traits{{givesUpWaits, loses}, {seemsLost}}, "short-wait pass 1"},
+	"a pass of such a boot":        {Question{Purpose: ForCell, MayShortenWaits: impatient.MayShortenWaits}, []traits{{givesUpWaits}, {loses}}, "short-wait fail 1"},
 
 	"a lock that ends":          {cell, []traits{{skips, locks, loses}, {locks}}, "real-timer pass 1"},
 	"a lock in a chain":         {chain, []traits{{skips, locks, loses}, {locks}}, "real-timer pass 1"},

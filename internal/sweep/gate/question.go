@@ -54,7 +54,7 @@ type Question struct {
 	// ExpectsViolation is true if similar faults have proven a bug, which a much shorter wait shows again.
 	ExpectsViolation bool
 	// MayShortenWaits is [trial.Options.MayShortenWaits] for the first trial.
-	MayShortenWaits func(needsBootAnyway bool) bool
+	MayShortenWaits func(trial.Overdue) bool
 	// HasLease is true if the target would spend ten deadlines in each trial that interrupts its work.
 	HasLease bool
 	// IsDrainStated is true if the manifest states a deadline. No timer then excuses a longer wait.

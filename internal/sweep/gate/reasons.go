@@ -155,14 +155,16 @@ func (q Question) mayShortWaitHaveDecided(t Trial) bool {
 		return false
 	case t.hasMovedTimeEarly():
 		return !t.hasPassed() || triage.HasWarning(t.Judgement)
+	case t.wasShortenedOnItsWay() && !t.hasFailed():
+		return q.hasShortened(t)
 	case t.hasViolation():
 		return q.hasShortened(t) && !t.IsWellKnown
 	}
 	return q.hasShortened(t) && !t.hasPassed()
 }
 
-// hasShortened reports whether the trial has had short waits because the run has expected a violation. A standing system may have
-// shortened them without that.
+// hasShortened reports whether the trial's short waits were the gate's choice, and not the caller's. Those that a standing system has
+// given up on its way are left to [StandingSystem].
 func (q Question) hasShortened(t Trial) bool {
 	if t.wasShortenedOnItsWay() {
 		return !t.IsFromStandingSystem

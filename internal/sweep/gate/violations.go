@@ -88,6 +88,8 @@ func (s state) hasUnexplainedFailure(t Trial) bool {
 		switch {
 		case !v.isClaimed:
 			return false
+		case v.doubt == ShortWait && t.wasShortenedOnItsWay():
+			return !s.isRepairedLate(t, v)
 		case v.doubt == ShortWait:
 			return !v.isDelay() && !t.hasMovedTime()
 		}

@@ -16,8 +16,11 @@ func (c Cell) IsSuspect() bool { return c.Rank == rankSuspect }
 
 // IsLongBrokerOutage reports whether the cell looks for a relay that gives up. That is a common bug of which a fault-free run shows
 // nothing, and its trial is the longest.
-func (c Cell) IsLongBrokerOutage() bool {
-	return c.Fault.Lasts == faults.TheRetries && !c.Fault.Target().Is(faults.Consumer)
+func (c Cell) IsLongBrokerOutage() bool { return IsLongBrokerOutage(c.Fault) }
+
+// IsLongBrokerOutage is [Cell.IsLongBrokerOutage] for a fault.
+func IsLongBrokerOutage(f faults.Fault) bool {
+	return f.Lasts == faults.TheRetries && !f.Target().Is(faults.Consumer)
 }
 
 // GoesBeforeRecordings reports whether the cell is likelier to show a bug than the other fault-free runs are.
