@@ -1,7 +1,7 @@
 package recorder
 
 import (
-	"slices"
+	"sort"
 	"time"
 )
 
@@ -32,9 +32,14 @@ func (c *wallClock) read(readClocks func() clockReading) time.Duration {
 		}
 	}
 	if len(*c) == 0 || !r.agreesWith((*c)[len(*c)-1]) {
-		*c = append(*c, r)
+		*c = append((*c)[:c.countUpTo(r.wallTime.Add(-1))], r) // after a jump back, the later times belong to the new reading
 	}
 	return r.sinceTrialStart
+}
+
+// countUpTo returns how many readings do not lie after the time. Each step of a clock that skips adds one, and they stay sorted.
+func (c wallClock) countUpTo(wall time.Time) int {
+	return sort.Search(len(c), func(i int) bool { return c[i].wallTime.After(wall) })
 }
 
 func (r clockReading) agreesWith(other clockReading) bool {
@@ -50,10 +55,5 @@ func (r clockReading) historyTime(wall time.Time) time.Duration {
 // values that was stored before the given time. At least one pair exists, because the recorder stores a pair with
 // the first event of a history.
 func (c wallClock) toHistoryTime(wall time.Time) time.Duration {
-	for _, r := range slices.Backward(c) {
-		if !r.wallTime.After(wall) {
-			return r.historyTime(wall)
-		}
-	}
-	return c[0].historyTime(wall)
+	return c[max(0, c.countUpTo(wall)-1)].historyTime(wall)
 }
