@@ -151,6 +151,7 @@ func (w Worker) showSuspects(t triage.Trial, suspects []triage.Suspect) (code st
 	for _, s := range suspects {
 		tell(fmt.Sprintf("suspect, not proven yet: %s (%s)", s.Violation.Summary, s.Property))
 		found := w.run.places.findEarly(w.run.Pool.jobOfWorker(w.jobIndex), t.Bug(s.Property, s.Violation))
+		w.run.Options.Log.Debug("suspect", "route", t.Scenario.Route, "cause", s.Seen.Sighting.Cause, "places", found)
 		if lines := report.PlacesInOneLine(found); lines != "" {
 			tell("the code of that suspect: " + lines)
 		}

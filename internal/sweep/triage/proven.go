@@ -48,9 +48,10 @@ type Suspect struct {
 	Seen      report.Violation
 }
 
-// MayBeSameBug reports whether a proof of the other would cover this one.
+// MayBeSameBug reports whether a proof of the other may cover this one. Without a cause, nothing says that it does not.
 func (s Suspect) MayBeSameBug(other Suspect) bool {
-	return s.Property == other.Property && report.MayShareRoot(other.Seen, s.Seen)
+	lacksCause := s.Seen.Sighting.Cause == "" || other.Seen.Sighting.Cause == ""
+	return s.Property == other.Property && (lacksCause || report.MayShareRoot(other.Seen, s.Seen))
 }
 
 // NewSuspects returns the further bugs that a trial of a quick run seems to show. The bug that came first must not hide them.
@@ -61,8 +62,10 @@ func (tr *Triager) NewSuspects(ctx context.Context, t Trial) (suspects []Suspect
 		}
 		explained, err := tr.explain(ctx, t, p.Property, p.Violations[0])
 		seen, isProven := explained.seenIn(t), false
-		tr.Findings.withLock(func() { isProven = len(tr.Findings.proofsOf(p.Property, seen)) > 0 })
-		if err == nil && seen.Sighting.Cause != "" && !isProven {
+		tr.Findings.withLock(func() {
+			isProven = len(tr.Findings.proofsOf(p.Property, seen)) > 0 || seen.Sighting.Cause == "" && tr.Findings.isWellKnown(p.Property, t.Scenario, t.IsRandom)
+		})
+		if err == nil && !isProven {
 			suspects = append(suspects, Suspect{p.Property, p.Violations[0], seen})
 		}
 	}
