@@ -31,7 +31,7 @@ type Progress struct {
 	// Waiting says why a trial still waits for an overdue event or effect, and for how long at most. It is set only
 	// while the run makes no other progress.
 	Waiting string
-	// Found describes a new violation before it is replayed, or names its lines of code. Each text is set in only one report.
+	// Found describes a new suspect or violation, or names its lines of code. Each text is set in only one report.
 	Found string
 	// Route describes the steps that one kind of request has taken without a fault. It is set in only one report, when the tests have ended.
 	Route string

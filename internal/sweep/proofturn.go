@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
@@ -140,20 +141,17 @@ func awaitClose(ctx context.Context, closed <-chan struct{}) {
 // showSuspects tells the user at once what has been seen, and then its lines. It returns their [proofUnderWay.code], or "".
 func (w Worker) showSuspects(t triage.Trial, suspects []triage.Suspect) (code string) {
 	tell := func(text string) {
-		if route := t.Scenario.Route; route != "" {
-			text = route + ": " + text
-		}
 		if w.proofs.isNews(text) {
 			w.run.progress.reportFinding(text)
 		}
 	}
 	areAllFound := true
 	for _, s := range suspects {
-		tell(fmt.Sprintf("suspect, not proven yet: %s (%s)", s.Violation.Summary, s.Property))
+		subject := strings.TrimSuffix(s.Property+" in "+t.Scenario.Route, " in ")
+		tell(fmt.Sprintf("suspect of %s, not proven yet: %s", subject, s.Violation.Summary))
 		found := w.run.places.findEarly(w.run.Pool.jobOfWorker(w.jobIndex), t.Bug(s.Property, s.Violation))
-		w.run.Options.Log.Debug("suspect", "route", t.Scenario.Route, "cause", s.Seen.Sighting.Cause, "places", found)
 		if lines := report.PlacesInOneLine(found); lines != "" {
-			tell("the code of that suspect: " + lines)
+			tell("the code that may violate " + subject + ": " + lines)
 		}
 		areAllFound = areAllFound && len(found) > 0
 		code += fmt.Sprintln(s.Property, s.Seen.Sighting.Cause)

@@ -34,7 +34,7 @@ func TestSimulatedSuspectIsToldBeforeItsProof(t *testing.T) {
 			told = lists.AppendNew(told, word)
 		}
 	})
-	if r.test(t, r.cells[0]); !slices.Equal(told, []string{"suspect,", "violation"}) {
+	if r.test(t, r.cells[0]); !slices.Equal(told, []string{"suspect", "violation"}) {
 		t.Errorf("the user is told %q", told)
 	}
 }
