@@ -189,7 +189,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	}
 	t.workload = workload.New(workload.Config{
 		AwaitAppRecovery: t.cluster.AwaitAppRecovery, AwaitWorkOfRequest: t.sender.restAndCount, Operations: l.Target.Operations, PublisherRole: l.PublisherRole(),
-		Scenario: t.scenario, Limits: t.limits, WaitForFirstPoll: t.options.WaitForFirstPoll || !t.limits.HasFaults || l.Target.Relay.Every > 0,
+		Scenario: t.scenario, Limits: t.limits, WaitForFirstPoll: t.waitsForFirstPoll(),
 		PendingQuery: l.Target.Pending, CommitStyle: j.commitStyle, UsualCommitStyle: j.usualStyle, Progress: progress, Drain: t.drain, OnWork: t.options.OnWork, DB: t.db, Board: t.proxyBoard,
 		Instances: g, Health: t.health, Recorder: t.recorder, Ledgers: t.ledgers, Commits: t.commitLog, Connections: t.connections,
 	})
@@ -200,6 +200,14 @@ func (t *trial) createRemainingComponents(j *Job) {
 	if t.options.IsRecheck && j.startedTrialCount%2 == 1 {
 		t.workload.StepDelay = recheckStepDelay
 	}
+}
+
+// waitsForFirstPoll is false for a traced route without a relay, which would wait in vain, and on the real clock.
+func (t *trial) waitsForFirstPoll() bool {
+	if t.options.Origins != nil && t.route != nil && !t.route.HasRelay() {
+		return false
+	}
+	return t.options.WaitForFirstPoll || !t.limits.HasFaults || t.launcher.Target.Relay.Every > 0
 }
 
 func pausesProcess(s scenario.Scenario) bool {

@@ -51,7 +51,7 @@ func (tr *Triager) deadlineWithinShare(deadline time.Time) time.Time {
 // that is saved afterwards.
 func (tr *Triager) replayForQuickRun(ctx context.Context, x *finding, t Trial) (Trial, error) {
 	f := tr.Findings
-	if slices.Contains(t.Replays.Properties, x.judgedProperty) {
+	if t.IsProvenByItsLines || slices.Contains(t.Replays.Properties, x.judgedProperty) {
 		f.withLock(func() { x.reportEntry.Reproduced, x.replayTime = report.Reproduced{Failed: 1, Runs: 1}, t.Replays.Took })
 		return t, nil
 	}

@@ -230,7 +230,7 @@ func (tr *Triager) reportEntryIfNewViolation(property string, seen report.Violat
 	switch {
 	case known != nil:
 		known.Cells++
-	case t.IsProvenByItsLines, hasEnough && !isFirstHazardLoss && !isFailedVariant:
+	case hasEnough && !isFirstHazardLoss && !isFailedVariant:
 		f.addUntriagedViolation(property, t, tr.Executor.ReplayCommand(t.Scenario))
 	default:
 		f.violationBySignature[key] = &report.Violation{Cells: 1, Route: t.Scenario.Route}
