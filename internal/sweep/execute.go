@@ -79,7 +79,6 @@ func (w Worker) executeDecision(ctx context.Context, p gate.Purpose, d gate.Deci
 	if t.InfraErr != nil {
 		r.Options.Log.Warn("a trial could not be carried out", "faults", t.Describe("trial"), "error", t.InfraErr)
 	}
-	t.HasUnsentRow = t.IsFromStandingSystem && r.leftovers.hasUnsentRow(t.History)
 	mayBeWellKnown := t.IsShortened || t.IsFromStandingSystem && len(triage.ViolatedProperties(t.Judgement)) > 0
 	if mayBeWellKnown && p == gate.ForCell && t.Stray == trial.NotStrayed {
 		mayBeWellKnown = !w.needsProof(ctx, &t.Trial)

@@ -120,7 +120,6 @@ type Run struct {
 	realWaits        realWaits
 	proofs           proofsUnderWay
 	memories         memories
-	leftovers        leftovers
 	places           *placeSearch // nil unless a person waits for the result
 	skippedTime      atomic.Int64 // a time.Duration
 	declinesByItself atomic.Bool  // see [gate.Question.DeclinesByItself]

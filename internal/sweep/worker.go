@@ -81,9 +81,6 @@ func (w Worker) executeOnJob(ctx context.Context, s scenario.Scenario, o trial.O
 	}
 	o.Route = w.run.routeOf(s)
 	out, err := w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
-	if w.run.leftovers.observe(w.jobIndex, out) && out.Stray == trial.NotStrayed {
-		out.Stray = trial.MetLeftover
-	}
 	w.run.pendingControl.addTrial(out.History)
 	w.run.progress.countStarts(report.StartsOf(out.History))
 	return out, err

@@ -234,8 +234,11 @@ func (j *Job) runInSystem(ctx context.Context, t *trial, out *Outcome) error {
 		t.workload.NoteCommitStyle()
 	}
 	out.PlayedScenario, out.History = t.playedScenario(), t.finishHistory()
-	if err == nil && t.live == nil && t.isInStandingSystem {
-		out.Stray, err = t.findStray(ctx, out.History)
+	if err == nil && t.live == nil && t.keepsSystem {
+		if t.isInStandingSystem {
+			out.Stray = t.system.past.FindStray(out.History, t.commitLog.Route.Attribution())
+		}
+		t.system.past.Add(out.History)
 	}
 	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
 	out.WasEventPassedOver, out.HasSeemedLost, out.NeedsRealClock = t.drain.WasEventPassedOver, t.drain.HasSeemedLost, t.skipper.IsSpoiled()

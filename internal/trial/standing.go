@@ -8,9 +8,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/route"
-	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -161,73 +158,4 @@ func (t *trial) suspendForNextTrial(ctx context.Context) bool {
 		return false
 	}
 	return t.workload.HasEnded(ctx) && t.system.suspend(ctx) == nil
-}
-
-// findStray says whether the first request has done less than it does in new processes, before any fault could hinder it. A
-// cache or an expired login may then have kept it from the code that the trial is about.
-func (t *trial) findStray(ctx context.Context, h []history.Event) (Stray, error) {
-	if slices.ContainsFunc(h, t.mayHaveExpired) {
-		return Refused, nil
-	}
-	return FindStray(h, t.route, func() ([]route.Commit, error) { return t.commitLog.RawCommits(ctx, false) })
-}
-
-// FindStray is the part of [trial.findStray] that needs no server. The route may be nil.
-func FindStray(h []history.Event, r *route.Route, readCommits func() ([]route.Commit, error)) (Stray, error) {
-	var call *history.Call
-	for _, e := range h {
-		switch {
-		case call == nil:
-			call = e.Call
-		case e.Fault != nil && e.Fault.What == history.FaultFired && history.RoleOf(e.Fault.On) == faults.App:
-			return compareFootprint(h, r, e.At, readCommits)
-		case e.Answer == nil || e.Answer.Order != call.Order:
-		case call.Op != history.OpPlace:
-			return NotStrayed, nil
-		case e.Answer.Outcome != history.OK:
-			return Refused, nil
-		default:
-			return compareFootprint(h, r, route.NoAnswer, readCommits)
-		}
-	}
-	return NotStrayed, nil
-}
-
-// mayHaveExpired reports whether the event is an answer that a login or a signature would get once the clock has moved on.
-func (t *trial) mayHaveExpired(e history.Event) bool {
-	if e.Answer == nil || e.Answer.Outcome == history.OK {
-		return false
-	}
-	statuses := []string{"HTTP 401"}
-	if t.route != nil && t.route.IsResent {
-		statuses = append(statuses, "HTTP 400", "HTTP 403")
-	}
-	return slices.Contains(statuses, e.Answer.Status)
-}
-
-// Stray says how a request in the standing system has differed from the same request in new processes.
-type Stray int
-
-// These constants are the values of [Stray].
-const (
-	NotStrayed  Stray = iota
-	Refused           // the app has not taken it
-	DidLess           // the app has taken it, and left out some of its changes
-	MetLeftover       // a process has sent an event of an earlier trial again
-)
-
-// compareFootprint looks only at what came before a fault of the app. Without one, faultAt is [route.NoAnswer].
-func compareFootprint(h []history.Event, r *route.Route, faultAt time.Duration, readCommits func() ([]route.Commit, error)) (Stray, error) {
-	if r == nil {
-		return NotStrayed, nil
-	}
-	call, isAsLearned := ledger.CallsIn(h)[0], r.IsRepeatedBy
-	if faultAt != route.NoAnswer {
-		call.AnsweredAt, isAsLearned = faultAt, r.IsBegunBy
-	}
-	commits, err := readCommits()
-	if err != nil || isAsLearned(call, commits) {
-		return NotStrayed, err
-	}
-	return DidLess, nil
 }

@@ -79,10 +79,7 @@ func (j *Job) Execute(_ context.Context, s scenario.Scenario, baseline *history.
 	trial.WriteScenarioToHeader(head, s)
 	head.Orders = append(head.Orders, t.extraOrders...)
 	out := trial.Outcome{History: t.events, PlayedScenario: s, DrainedSegmentCount: t.drainedCount, WasEventPassedOver: t.wasEventPassedOver}
-	out.HasSeemedLost = t.hasSeemedLost
-	if out.IsFromStandingSystem = isInStandingSystem; isInStandingSystem {
-		out.Stray = t.findStray()
-	}
+	out.HasSeemedLost, out.IsFromStandingSystem, out.Stray = t.hasSeemedLost, isInStandingSystem, t.findStray(isInStandingSystem)
 	j.OnTrial(out, t.err)
 	return out, t.err
 }

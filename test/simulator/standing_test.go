@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -79,18 +81,34 @@ type comparison struct {
 	countByName map[string]int
 }
 
-func (c comparison) countTrial(out trial.Outcome) {
-	name := "boots"
-	if out.IsFromStandingSystem {
-		name = map[trial.Stray]string{trial.NotStrayed: "standing trials", trial.Refused: "refused requests", trial.DidLess: "requests that did less"}[out.Stray]
+// trialCounter returns the function that takes the trials of one run. A correct outbox is where a repeat on a boot hurts most.
+func (c comparison) trialCounter(isCorrect bool) func(trial.Outcome) {
+	var last trial.Outcome
+	return func(out trial.Outcome) {
+		name := "boots"
+		if out.IsFromStandingSystem {
+			name = nameByStray[out.Stray]
+		}
+		if c.countByName[name]++; isCorrect && out.IsFromStandingSystem {
+			c.countByName["standing trials of correct outboxes"]++
+		}
+		isRepeat := last.IsFromStandingSystem && !out.IsFromStandingSystem && reflect.DeepEqual(last.PlayedScenario, out.PlayedScenario)
+		if isCorrect && isRepeat {
+			c.countByName["repeats of correct outboxes after "+nameByStray[last.Stray]]++
+		}
+		last = out
 	}
-	c.countByName[name]++
+}
+
+var nameByStray = map[trial.Stray]string{
+	trial.NotStrayed: "standing trials", trial.Refused: "refused requests", trial.DidLess: "requests that did less",
+	trial.MetLeftover: "leftovers", trial.PassedOverRow: "rows passed over",
 }
 
 // compare returns an error if a verdict differs.
-func (c comparison) compare(run func(bootsForEachCell bool, onTrial func(trial.Outcome)) ([]verdict, error)) error {
+func (c comparison) compare(isCorrect bool, run func(bootsForEachCell bool, onTrial func(trial.Outcome)) ([]verdict, error)) error {
 	defer func() { _ = os.RemoveAll(c.dir) }()
-	standing, standingErr := run(false, c.countTrial)
+	standing, standingErr := run(false, c.trialCounter(isCorrect))
 	_ = os.RemoveAll(c.dir) // a run begins with the cells that failed in the last one
 	booted, bootErr := run(true, func(out trial.Outcome) {
 		if out.IsFromStandingSystem {
@@ -110,7 +128,7 @@ func (c comparison) compare(run func(bootsForEachCell bool, onTrial func(trial.O
 }
 
 func (c comparison) compareOutbox(ctx context.Context, d draw) error {
-	return c.compare(func(bootsForEachCell bool, onTrial func(trial.Outcome)) ([]verdict, error) {
+	return c.compare(d.Bug == NoBug, func(bootsForEachCell bool, onTrial func(trial.Outcome)) ([]verdict, error) {
 		d.BootsForEachCell = bootsForEachCell
 		v, err := d.simulate(ctx, c.dir, onTrial)
 		return []verdict{v}, err
@@ -118,7 +136,8 @@ func (c comparison) compareOutbox(ctx context.Context, d draw) error {
 }
 
 func (c comparison) compareService(ctx context.Context, s Service) error {
-	return c.compare(func(bootsForEachCell bool, onTrial func(trial.Outcome)) ([]verdict, error) {
+	isCorrect := !slices.ContainsFunc(s.Routes, func(r Route) bool { return r.Bug != NoRouteBug })
+	return c.compare(isCorrect, func(bootsForEachCell bool, onTrial func(trial.Outcome)) ([]verdict, error) {
 		s.BootsForEachCell = bootsForEachCell
 		return s.verdictsByRoute(ctx, c.dir, onTrial)
 	})
@@ -143,12 +162,40 @@ func TestASimulatedStandingSystemGivesTheVerdictsOfABootForEachCell(t *testing.T
 			rt.Fatalf("%v\n%+v", err, s)
 		}
 	})
-	t.Logf("the draws have had %v", c.countByName)
+	for _, name := range slices.Sorted(maps.Keys(c.countByName)) {
+		t.Logf("%7d %s", c.countByName[name], name)
+	}
 	for _, name := range []string{"boots", "standing trials", "refused requests", "requests that did less", string(properties.Pass), string(properties.Fail)} {
 		if c.countByName[name] == 0 {
 			t.Errorf("no draw has had %q", name)
 		}
 	}
+}
+
+// A stray costs a boot, so the books must balance whenever the processes remember nothing.
+func TestASimulatedCorrectOutboxWithoutMemoryNeverStrays(t *testing.T) {
+	dir := t.TempDir()
+	setDrawCount(t, *outboxCount/10)
+	rapid.Check(t, func(rt *rapid.T) {
+		defer func() { _ = os.RemoveAll(dir) }()
+		d, s := drawRun(rt), DrawService(rt)
+		d.Bug, d.FirstCellCount, s.FirstCellCount = NoBug, 5, 5
+		for i := range s.Routes {
+			s.Routes[i].Bug = NoRouteBug
+		}
+		var strays []string
+		onTrial := func(out trial.Outcome) {
+			// A request may meet a connection that an earlier cell has cut.
+			if out.Stray != trial.NotStrayed && out.Stray != trial.Refused {
+				strays = append(strays, fmt.Sprint(nameByStray[out.Stray], " at ", out.PlayedScenario.Faults))
+			}
+		}
+		_, outboxErr := d.simulate(t.Context(), dir, onTrial)
+		_, serviceErr := s.verdictsByRoute(t.Context(), dir, onTrial)
+		if err := errors.Join(outboxErr, serviceErr); err != nil || len(strays) > 0 {
+			rt.Fatalf("%q (%v)\n%+v\n%+v", strays, err, d, s)
+		}
+	})
 }
 
 // Each of these memories could give a route another verdict in the standing system.
@@ -158,6 +205,8 @@ func TestASimulatedMemoryChangesNoVerdict(t *testing.T) {
 	mail.Preparations, mail.Limiter, mail.Audit, mail.IsMail, mail.Fields = 3, LimitsThisRoute, WithItems, true, Fields{HasEventID: true, HasUser: true, HasTenant: true}
 	ghost := plain
 	ghost.Bug, ghost.Handler = RowBeforeCommit, IgnoresEvent
+	polled := plain
+	polled.Storage, polled.Change = InItem, history.ChangeInsert
 	for name, c := range map[string]struct {
 		route  Route
 		memory Memory
@@ -165,6 +214,7 @@ func TestASimulatedMemoryChangesNoVerdict(t *testing.T) {
 		"a kill wipes the consumer's cache": {plain, Memory{HasConsumerCache: true}},
 		"a cursor hides a ghost":            {ghost, Memory{Cursor: CursorOnCount}},
 		"a retry outlives its cell":         {mail, Memory{RetryDelay: 5 * time.Second}},
+		"a retry of a business row":         {polled, Memory{RetryDelay: 5 * time.Second}},
 	} {
 		for seed := range uint64(5) {
 			s := Service{Outbox: ordinaryDraw().Outbox, Table: "outbox", IDs: SmallIDs, Routes: []Route{c.route}, Seed: seed}

@@ -64,7 +64,7 @@ func (j *Job) takeSystem(t *playedTrial, s scenario.Scenario) bool {
 func (w *world) rewind(fresh *world) {
 	fresh.threads, fresh.processes, fresh.connCount, fresh.startupByRole = w.threads, w.processes, w.connCount, w.startupByRole
 	fresh.lastID, fresh.lastPosition, fresh.rewindCount = w.lastID, w.lastPosition, w.rewindCount+1
-	fresh.hasSubscriber, fresh.realExpiryByKey = w.hasSubscriber, w.realExpiryByKey
+	fresh.hasSubscriber, fresh.realExpiryByKey, fresh.past = w.hasSubscriber, w.realExpiryByKey, w.past
 	fresh.uncounted, fresh.skipped = w.serviceTime()-fresh.now, fresh.now-w.realTime()
 	if w.Background.CacheTime > 0 {
 		fresh.expiryByKey[cacheKey] = w.serviceTime() + w.Background.CacheTime
@@ -155,8 +155,15 @@ func (t *playedTrial) suspendForNextTrial() bool {
 	return !slices.ContainsFunc(t.stream, func(e *entry) bool { return !e.isAcked })
 }
 
-func (w *world) findStray() trial.Stray {
-	r := cmp.Or(w.request, &request{})
-	stray, _ := trial.FindStray(w.events, r.learned, func() ([]route.Commit, error) { return r.seen.Commits, nil })
+// findStray also adds the trial to the world's past.
+func (w *world) findStray(isInStandingSystem bool) (stray trial.Stray) {
+	var attribution *route.Attribution
+	if w.request != nil {
+		attribution = w.attribute()
+	}
+	if isInStandingSystem {
+		stray = w.past.FindStray(w.events, attribution)
+	}
+	w.past.Add(w.events)
 	return stray
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/lease"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
 // world is one boot: its clocks, its threads, its servers, and the history of its latest trial.
@@ -39,6 +40,7 @@ type world struct {
 	// rewindCount is part of each new id, so that none comes again.
 	rewindCount   int
 	startupByRole map[faults.Role]startup
+	past          trial.Past
 }
 
 func newWorld(o Outbox) *world {

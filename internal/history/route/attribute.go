@@ -22,6 +22,7 @@ type Attribution struct {
 
 	route       *Route
 	calls       []Call
+	commits     []Commit
 	isCommitted map[string]bool
 	rowCounts   map[rowsOfCall]int
 	// callByIdentity has the call that each new row belongs to, and callByKey the long keys of those rows.
@@ -40,7 +41,7 @@ type rowsOfCall struct {
 // Attribute follows the commits of a trial. The calls are in the order in which they were sent. An instance has one at a time.
 func (r *Route) Attribute(calls []Call, commits []Commit) *Attribution {
 	a := &Attribution{
-		route: r, calls: calls, CallByName: map[string]string{}, isCommitted: map[string]bool{}, rowCounts: map[rowsOfCall]int{},
+		route: r, calls: calls, commits: commits, CallByName: map[string]string{}, isCommitted: map[string]bool{}, rowCounts: map[rowsOfCall]int{},
 		callByIdentity: map[string]string{}, callByKey: map[string]string{}, Pending: r.countPending(commits),
 	}
 	for _, c := range commits {
@@ -48,6 +49,9 @@ func (r *Route) Attribute(calls []Call, commits []Commit) *Attribution {
 	}
 	return a
 }
+
+// Route returns the route whose calls are followed.
+func (a *Attribution) Route() *Route { return a.route }
 
 // lastCallBefore returns the last call that the committing instance had got, or the zero value.
 func (a *Attribution) lastCallBefore(c Commit) Call {

@@ -60,6 +60,7 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 	if r.useStoredIDs(events, rows); isCounted {
 		r.learnMarks(l.Commits)
 	}
+	r.touchesRows = !r.hasUntouchedRow(l.Commits)
 	r.useOwnIDs(events, rows, eventsIn(l.Delivered...))
 	r.learnUnstored(l, events, rows)
 	r.learnEffects(l)
@@ -168,6 +169,11 @@ func (r *Route) addDecision(d *decider, e event, row *write, call Call, earlier 
 	case mayBeLookup && due.at > e.At:
 		r.LeftOut = lists.AppendNew(r.LeftOut, "whether the call "+e.eventType+" may go without its commit, because it may be a lookup or a charge")
 		return nil
+	}
+	if row != nil {
+		o.sources = append(o.sources, d.sourceAt(*row, true))
+	} else if !isDirect && first.at <= e.At {
+		o.sources = append(o.sources, d.sourceAt(first, false))
 	}
 	decision, isEarly := d.decisionAt(due), first.at > releasedAt
 	decision.IsRequired = first.commit == due.commit && slices.ContainsFunc(d.writes, func(w write) bool {

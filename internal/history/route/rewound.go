@@ -29,23 +29,6 @@ func (a Activity) HasAll(changes []Change, call Call) bool {
 	})
 }
 
-// IsRepeatedBy reports whether a call has committed all that the request did when it was learned.
-func (r *Route) IsRepeatedBy(call Call, commits []Commit) bool {
-	return Activity{Commits: commits}.HasAll(r.footprint, call)
-}
-
-// IsBegunBy reports whether a call has left out no change before the last one that it has committed. Otherwise a fault that was
-// meant for one commit has hit a later one.
-func (r *Route) IsBegunBy(call Call, commits []Commit) bool {
-	a := Activity{Commits: commits}
-	for i := range slices.Backward(r.footprint) {
-		if a.HasAll(r.footprint[i:i+1], call) {
-			return a.HasAll(r.footprint[:i], call)
-		}
-	}
-	return true
-}
-
 // TablesOfWork returns the SQL names of the tables in which the service has changed more than it does while it is idle.
 func (b Background) TablesOfWork(a Activity) (names []string) {
 	for _, c := range a.Commits {

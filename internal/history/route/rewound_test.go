@@ -38,8 +38,8 @@ func TestARequestThatACacheHasShortenedIsNoRepeat(t *testing.T) {
 	member, loan := rowOf(outboxrow.Insert, "members", "m1"), rowOf(outboxrow.Insert, "loans", "l1")
 	recorded := Activity{Commits: []Commit{commitOf(1, faults.App, member), commitOf(2, faults.App, loan)}}
 	r := &Route{footprint: Background{}.ChangesOf(call, recorded)}
-	wantEqual(t, "the same commits", r.IsRepeatedBy(call, recorded.Commits), true)
-	wantEqual(t, "one commit less", r.IsRepeatedBy(call, recorded.Commits[1:]), false)
+	wantEqual(t, "the same commits", r.Attribute(nil, recorded.Commits).HasRepeated(call), true)
+	wantEqual(t, "one commit less", r.Attribute(nil, recorded.Commits[1:]).HasRepeated(call), false)
 }
 
 func TestACallThatSkipsAnEarlyChangeHasNotBegunAsLearned(t *testing.T) {
@@ -52,7 +52,7 @@ func TestACallThatSkipsAnEarlyChangeHasNotBegunAsLearned(t *testing.T) {
 	call := Call{AnsweredAt: time.Minute}
 	r := Route{footprint: Background{}.ChangesOf(call, Activity{Commits: commitsOf("users", "orders", "outbox")})}
 	for tables, want := range map[string]bool{"": true, "users": true, "users orders": true, "orders": false, "users outbox": false} {
-		if got := r.IsBegunBy(call, commitsOf(strings.Fields(tables)...)); got != want {
+		if got := r.Attribute(nil, commitsOf(strings.Fields(tables)...)).HasBegunAsLearned(call); got != want {
 			t.Errorf("%q: got %v", tables, got)
 		}
 	}

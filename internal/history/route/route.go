@@ -60,6 +60,8 @@ type Route struct {
 	listed []string
 	// marks are those of a row that has been sent, as [outboxrow.Row.MarksSince] lists them.
 	marks []string
+	// touchesRows means that each outbox row of the lesson was marked or deleted.
+	touchesRows bool
 }
 
 // Change is a kind of change to a table, such as insert orders.
@@ -86,6 +88,9 @@ type Output struct {
 	IsDirect bool
 	// IsEarly means that the request sends or stores one of the messages before it commits the row that the message names.
 	IsEarly bool
+
+	// sources lacks the messages that the request sends itself, and those that no commit has preceded.
+	sources []source
 }
 
 // Decision is the point from which a message is due: the request has committed so many rows with this change and these states.

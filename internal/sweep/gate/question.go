@@ -80,8 +80,6 @@ type Trial struct {
 	Err error
 	// IsWellKnown is true if trials without shortcuts have shown each of its violations for similar faults.
 	IsWellKnown bool
-	// HasUnsentRow is true if a standing system has left an outbox row alone, which a new relay might send.
-	HasUnsentRow bool
 	// IsDiagnosed is true if the doctor is certain why a recording has no verdict.
 	IsDiagnosed bool
 }

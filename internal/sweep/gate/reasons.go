@@ -93,7 +93,7 @@ func (q Question) hasMissedFirstUse(t Trial) bool {
 }
 
 func (t Trial) isCleanPass() bool {
-	isInDoubt := t.TargetMisbehaved || t.Stray != trial.NotStrayed || t.HasUnsentRow
+	isInDoubt := t.TargetMisbehaved || t.Stray != trial.NotStrayed
 	return t.hasPassed() && !t.hasViolation() && !isInDoubt && !t.wasShortenedOnItsWay()
 }
 

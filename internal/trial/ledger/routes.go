@@ -35,6 +35,16 @@ func (l *RouteLog) NotDue(token string) []string {
 	return l.notDue[token]
 }
 
+// Attribution returns that of the last reading, or nil. The log may be nil too.
+func (l *RouteLog) Attribution() *route.Attribution {
+	if l == nil {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.attribution
+}
+
 // parsedLog keeps the rows of the commits so far, so that each is parsed only once.
 type parsedLog struct {
 	mu           sync.Mutex
