@@ -136,7 +136,7 @@ func (j *Job) joinSystem(ctx context.Context, t *trial) error {
 	t.db, t.stream, t.commitLog.DB = last.db, last.stream, last.db
 	t.launcher.UseServersOf(s.launcher)
 	t.instances.UseSetupValues(t.options.State.setupValues)
-	t.recorder.ShiftWallClock(time.Until(t.launcher.Clock.Now()))
+	t.recorder.ShiftWallClock(t.launcher.Clock.Ahead())
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if err := t.commitLog.Start(limited); err != nil {

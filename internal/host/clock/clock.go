@@ -133,11 +133,15 @@ func (c *Clock) EnvAt(dir string, env []string) []string {
 }
 
 // Now returns the time that the current trial's processes see. It is the real time for a nil clock.
-func (c *Clock) Now() time.Time {
+func (c *Clock) Now() time.Time { return time.Now().Add(c.Ahead()) }
+
+// Ahead returns how far [Clock.Now] is ahead of the real time. Unlike the difference of two readings, it is exact even if the thread
+// loses its processor in between.
+func (c *Clock) Ahead() time.Duration {
 	if c == nil {
-		return time.Now()
+		return 0
 	}
-	return time.Now().Add(time.Duration(c.page.skipped.Load() - c.page.skippedBefore.Load()))
+	return time.Duration(c.page.skipped.Load() - c.page.skippedBefore.Load())
 }
 
 // Reset makes the processes of the next trial start at the real time. Those that are running keep their time.

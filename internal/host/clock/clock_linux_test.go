@@ -222,3 +222,14 @@ func TestAFileHasTheTimeAtWhichTheProcessWroteIt(t *testing.T) {
 		t.Errorf("a file that was written ten hours ago is %v old", age)
 	}
 }
+
+func TestAClockKnowsExactlyHowFarItIsAhead(t *testing.T) {
+	c := newClock(t)
+	want := c.BeginAt(time.Now().Add(time.Hour)) + time.Minute
+	if c.Advance(time.Minute); c.Ahead() != want {
+		t.Errorf("it is %v ahead, want %v", c.Ahead(), want)
+	}
+	if err := c.Reset(); err != nil || c.Ahead() != 0 {
+		t.Errorf("after a reset it is %v ahead (%v)", c.Ahead(), err)
+	}
+}
