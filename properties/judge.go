@@ -103,13 +103,18 @@ type Judgement struct {
 // Judge checks the history against every property. It has no side effects, accepts any events, and never panics. A
 // property that Judge cannot decide gets the verdict unknown, with a reason.
 func Judge(h []Event) Judgement {
+	f, invalid := factsOf(h)
+	return judgeFacts(h, f, invalid)
+}
+
+// judgeFacts takes the results of [factsOf].
+func judgeFacts(h []Event, f *facts.Facts, invalid []string) Judgement {
 	var claims []string
 	hasProbes, hasHandlers := true, false
 	if len(h) > 0 && h[0].Trial != nil {
 		claims, hasProbes, hasHandlers = h[0].Trial.Claims, h[0].Trial.Waits != nil, h[0].Trial.HasHandlers()
 	}
-	j := Judgement{Verdict: Pass, Caveat: unreadPostgresLogCaveat(history.NewView(h))}
-	f, invalid := factsOf(h)
+	j := Judgement{Verdict: Pass, Caveat: unreadPostgresLogCaveat(h)}
 	review := rules.NewMoveReview(f)
 	for _, rule := range rules.All() {
 		if rule.NeedsProbes && !hasProbes || rule.NeedsBroker && hasHandlers {
@@ -188,10 +193,10 @@ func Earned(h []Event) []string {
 
 // BaselineOf returns the baseline of a fault-free history, or nil if the history does not pass.
 func BaselineOf(h []Event) *Baseline {
-	if Judge(h).Verdict != Pass || len(h[0].Trial.Faults) > 0 {
+	f, invalid := factsOf(h)
+	if judgeFacts(h, f, invalid).Verdict != Pass || len(h[0].Trial.Faults) > 0 {
 		return nil
 	}
-	f := facts.New(h)
 	baseline := f.Baseline()
 	finder := eventpath.NewFinder(f.History)
 	baseline.Outbox, baseline.Cursor, baseline.ConsumerOutboxes = finder.Tables(), finder.Cursor(), finder.ConsumerOutboxes()
@@ -243,10 +248,10 @@ func runCatchingPanic(step string, run func()) (reasons []string) {
 }
 
 // unreadPostgresLogCaveat returns the text for [Judgement.Caveat], or "" if the Postgres WAL was readable.
-func unreadPostgresLogCaveat(view *history.View) string {
-	for _, reading := range view.Readings(LedgerCommits) {
-		if why := reading.Ledger.Unread; why != "" {
-			return why + ". So the harness has only the SQL text and its replies to tell which request commits an order, which exchanges are idle, " +
+func unreadPostgresLogCaveat(h []Event) string {
+	for _, e := range h {
+		if l := e.Ledger; l != nil && l.Name == LedgerCommits && l.Unread != "" {
+			return l.Unread + ". So the harness has only the SQL text and its replies to tell which request commits an order, which exchanges are idle, " +
 				"whether a deleted order was committed, and in which order the commits happened. It may miss a write by a function or a trigger"
 		}
 	}

@@ -254,8 +254,9 @@ func (h *health) processRoleOf(role faults.Role) faults.Role {
 
 // running returns the running processes of the role.
 func (h *health) running(role faults.Role) (list []*process) {
+	role = h.processRoleOf(role)
 	for _, p := range h.processes {
-		if h.guests.Runs(p.instance, h.processRoleOf(role)) && !p.hasEnded {
+		if !p.hasEnded && h.guests.Runs(p.instance, role) {
 			list = append(list, p)
 		}
 	}

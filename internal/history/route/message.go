@@ -71,7 +71,8 @@ func eventsIn(messages ...Message) (events []event) {
 		if IsControlTopic(m.Topic) {
 			continue
 		}
-		for _, fields := range splitBatch(append(fieldrule.List(m.Message), fieldrule.ListIDsInTexts(m.Message)...)) {
+		all := fieldrule.List(m.Message)
+		for _, fields := range splitBatch(append(all, fieldrule.IDsInTextsOf(all)...)) {
 			named := typeIn(fields)
 			e := event{Message: m, fields: fields, eventType: cmp.Or(named, m.plainTopic()), hasTypeField: named != ""}
 			if m.Destination.isFinal() && !m.Destination.takesCalls() {

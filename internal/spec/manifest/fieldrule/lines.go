@@ -11,8 +11,11 @@ func parseJSONLines(data []byte) (objects []any) {
 		if line = bytes.TrimSpace(line); len(line) == 0 {
 			continue
 		}
+		if line[0] != '{' {
+			return nil
+		}
 		object, err := parseJSON(line)
-		if err != nil || line[0] != '{' {
+		if err != nil {
 			return nil
 		}
 		objects = append(objects, object)

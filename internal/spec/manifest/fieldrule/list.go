@@ -36,15 +36,16 @@ func List(m Message) (list []Field) {
 
 func listBody(body []byte) (list []Field) {
 	var u unpacker
-	document, err := parseJSON(body)
-	if err != nil {
-		if lines := parseJSONLines(body); lines != nil {
-			document, err = lines, nil
-		} else {
-			document, _ = u.unpack(body)
-		}
+	var document any
+	isJSON := json.Valid(body) // most values of a row are not, and a decoder is slow to say so
+	if isJSON {
+		document, _ = parseJSON(body)
+	} else if lines := parseJSONLines(body); lines != nil {
+		document, isJSON = lines, true
+	} else {
+		document, _ = u.unpack(body)
 	}
-	if list = u.listJSON(nil, "", document); err != nil || len(list) == 0 {
+	if list = u.listJSON(nil, "", document); !isJSON || len(list) == 0 {
 		list = append(list, Field{sourceWholeBody, sourceWholeBody, string(body)})
 	}
 	return list

@@ -12,10 +12,18 @@ var idInTextPattern = lazyregexp.New(`(\pL+)([^\pL\w]{1,4})([\w-]*\d[\w-]*)`)
 
 // ListIDsInTexts returns the values that may be ids within the fields of [List], as in a mail's subject. Each rule finds its
 // value by the word before it.
-func ListIDsInTexts(m Message) (list []Field) {
+func ListIDsInTexts(m Message) []Field { return IDsInTextsOf(List(m)) }
+
+// withoutSpace is needed because spaces separate the parts of a rule.
+var withoutSpace = strings.NewReplacer(" ", `\s`, "\t", `\s`, "\r", `\s`, "\n", `\s`)
+
+// IDsInTextsOf is [ListIDsInTexts] for a caller that has the result of [List].
+func IDsInTextsOf(fields []Field) (list []Field) {
 	const maxForEachField = 50
-	withoutSpace := strings.NewReplacer(" ", `\s`, "\t", `\s`, "\r", `\s`, "\n", `\s`) // spaces separate the parts of a rule
-	for _, f := range List(m) {
+	for _, f := range fields {
+		if !strings.ContainsAny(f.Value, "0123456789") {
+			continue
+		}
 		for _, groups := range idInTextPattern.FindAllStringSubmatch(f.Value, maxForEachField) {
 			prefix := withoutSpace.Replace(regexp.QuoteMeta(groups[1] + groups[2]))
 			list = append(list, Field{f.Rule + " ~ " + prefix + `([\w-]*\d[\w-]*)`, groups[1], groups[3]})
