@@ -96,7 +96,8 @@ func (w Worker) executeDecision(ctx context.Context, p gate.Purpose, d gate.Deci
 
 // prepareRepeat keeps what the next trial on the job would remove, because the gate may still choose the previous one.
 func (r *Run) prepareRepeat(previous *triage.Trial, reason gate.Reason) {
-	r.Options.Log.Debug("trial repeated", "reason", reason, "faults", previous.Describe("trial"), "verdict", previous.Judgement.Verdict, "why", previous.UnknownReasons())
+	r.Options.Log.Debug("trial repeated", "reason", reason, "stray", previous.Stray, "faults", previous.Describe("trial"),
+		"verdict", previous.Judgement.Verdict, "why", previous.UnknownReasons())
 	if r.keepLogsIfViolated(previous); len(triage.ViolatedProperties(previous.Judgement)) == 0 {
 		previous.LogsDir = ""
 	}

@@ -14,15 +14,15 @@ import (
 // there, and the events must be those that these commits release. It needs no server.
 
 // Stray says how a trial in the standing system has differed from the same trial in new processes.
-type Stray int
+type Stray string
 
 // These constants are the values of [Stray].
 const (
-	NotStrayed    Stray = iota
-	Refused             // the app has not taken the request
-	DidLess             // the app has taken it, and left out some of its changes
-	MetLeftover         // an earlier trial's event has come again, and no commit of this one accounts for it
-	PassedOverRow       // no event is missing, but the relay has left an outbox row alone, which a new one might send
+	NotStrayed    Stray = ""
+	Refused       Stray = "refused"         // the app has not taken the request
+	DidLess       Stray = "did-less"        // the app has taken it, and left out some of its changes
+	MetLeftover   Stray = "met-leftover"    // an earlier trial's event has come again, and no commit of this one accounts for it
+	PassedOverRow Stray = "passed-over-row" // no event is missing, but the relay has left an outbox row alone, which a new one might send
 )
 
 // Past has the events that the trials of one system have sent. The zero value is ready for use.

@@ -105,7 +105,7 @@ func TestTheEventsOfAStandingTrialMustFollowFromItsCommits(t *testing.T) {
 		ofRoute := r.Attribute([]route.Call{{Token: "o1", AnsweredAt: route.NoAnswer}}, c.commits())
 		for kind, attribution := range map[string]*route.Attribution{"orders": nil, "a route": ofRoute} {
 			if got := past.FindStray(c.history(), attribution); got != c.want {
-				t.Errorf("%s, with %s: got %d, want %d", name, kind, got, c.want)
+				t.Errorf("%s, with %s: got %q, want %q", name, kind, got, c.want)
 			}
 		}
 	}
