@@ -173,7 +173,7 @@ func (r *Route) addDecision(d *decider, e event, row *write, call Call, earlier 
 	if row != nil {
 		o.sources = append(o.sources, d.sourceAt(*row, true))
 	} else if !isDirect && first.at <= e.At {
-		o.sources = append(o.sources, d.sourceAt(first, false))
+		o.sources = append(o.sources, d.sourceAt(d.lastNamedBy(e, first), false))
 	}
 	decision, isEarly := d.decisionAt(due), first.at > releasedAt
 	decision.IsRequired = first.commit == due.commit && slices.ContainsFunc(d.writes, func(w write) bool {

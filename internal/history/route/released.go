@@ -22,6 +22,19 @@ func (d *decider) sourceAt(w write, isOutboxRow bool) source {
 	return source{changeOf(w.Change), len(alike), isOutboxRow}
 }
 
+// lastNamedBy returns the write after which all rows are there whose keys the event has. That is no earlier than the given one.
+func (d *decider) lastNamedBy(e event, last write) write {
+	isSeen := map[string]bool{}
+	for _, w := range d.candidates() {
+		isNamed := w.at <= e.At && e.hasPrimaryKeyOf(w.Change) && !w.isBookkeepingFor(e)
+		if isNamed && !isSeen[w.Identity()] && w.position > last.position {
+			last = w
+		}
+		isSeen[w.Identity()] = true
+	}
+	return last
+}
+
 // Released returns how many different messages of an output the call's commits make the service send, and how many they let it send.
 func (a *Attribution) Released(token string, o Output) (least, most int) {
 	most = len(o.Due)
