@@ -28,31 +28,42 @@ func (d *Database) NewCopier() database.Copier { return &copier{db: d} }
 const copySettingsSQL = `SET LOCAL extra_float_digits = 3; SET LOCAL DateStyle = ISO; SET LOCAL IntervalStyle = postgres;
 	SET LOCAL row_security = off; SET LOCAL statement_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL jit = off`
 
-func (c *copier) View(ctx context.Context, use func(database.View) error) error {
+// inTransaction commits unless use fails. It takes an idle connection, because a new one would cost more than most copies.
+func (c *copier) inTransaction(ctx context.Context, mode string, use func(*pgx.Conn) error) error {
 	conn, wasIdle, err := c.db.conn.acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer c.db.conn.release(conn) // it closes a connection whose transaction is still open
-	if _, err := conn.Exec(ctx, "BEGIN ISOLATION LEVEL REPEATABLE READ; "+copySettingsSQL); wasIdle && conn.IsClosed() {
-		return c.View(ctx, use)
+	if _, err := conn.Exec(ctx, "BEGIN "+mode+"; "+copySettingsSQL); wasIdle && conn.IsClosed() {
+		return c.inTransaction(ctx, mode, use)
 	} else if err != nil {
 		return err
 	}
-	c.conn = conn
-	if err := c.refreshCatalog(ctx); err != nil {
-		return err
-	}
-	// An asynchronous commit is visible before it is flushed. No slot of the target gets a message from another database.
-	if err := c.db.server.monitorConn.exec(ctx, `SELECT set_config('synchronous_commit', 'local', true), pg_logical_emit_message(true, 'outboxtest', ''::text)
-		WHERE pg_current_wal_insert_lsn() > pg_current_wal_flush_lsn()`); err != nil {
-		return err
-	}
-	if err := use(c); err != nil {
+	if err := use(conn); err != nil {
 		return err
 	}
 	_, err = conn.Exec(ctx, "COMMIT")
 	return err
+}
+
+func (c *copier) View(ctx context.Context, use func(database.View) error) error {
+	return c.inTransaction(ctx, "ISOLATION LEVEL REPEATABLE READ", func(conn *pgx.Conn) error {
+		c.conn = conn
+		if err := c.prepareView(ctx); err != nil {
+			return err
+		}
+		return use(c)
+	})
+}
+
+func (c *copier) prepareView(ctx context.Context) error {
+	if err := c.refreshCatalog(ctx); err != nil {
+		return err
+	}
+	// An asynchronous commit is visible before it is flushed. No slot of the target gets a message from another database.
+	return c.db.server.monitorConn.exec(ctx, `SELECT set_config('synchronous_commit', 'local', true), pg_logical_emit_message(true, 'outboxtest', ''::text)
+		WHERE pg_current_wal_insert_lsn() > pg_current_wal_flush_lsn()`)
 }
 
 func (c *copier) Catalog() *database.Catalog { return c.catalog }
@@ -115,26 +126,19 @@ func (c *copier) write(ctx context.Context, deleted, inserted []*database.TableR
 	if err := c.db.server.catchUpWith(ctx, n.server); err != nil {
 		return err
 	}
-	conn, err := c.db.Connect(ctx)
-	if err != nil {
-		return err
-	}
-	defer closeConn(conn)
-	if _, err := conn.Exec(ctx, "BEGIN READ WRITE; "+copySettingsSQL+"; SET LOCAL session_replication_role = replica; SET LOCAL lock_timeout = '2s'"); err != nil {
-		return err
-	}
 	isView := func(rows *database.TableRows) bool { return rows.Table.IsView }
-	if err := replaceRows(ctx, conn, slices.DeleteFunc(slices.Clone(deleted), isView), slices.DeleteFunc(slices.Clone(inserted), isView)); err != nil {
-		return err
-	}
-	if _, err := conn.Exec(ctx, sequencesSQL(n.sequences), n.sequences, n.lastValues, n.areCalled); err != nil {
-		return err
-	}
-	if err := refreshViews(ctx, conn, lists.Keep(inserted, isView)); err != nil {
-		return err
-	}
-	_, err = conn.Exec(ctx, "COMMIT")
-	return err
+	return c.inTransaction(ctx, "READ WRITE", func(conn *pgx.Conn) error {
+		if _, err := conn.Exec(ctx, "SET LOCAL session_replication_role = replica; SET LOCAL lock_timeout = '2s'"); err != nil {
+			return err
+		}
+		if err := replaceRows(ctx, conn, slices.DeleteFunc(slices.Clone(deleted), isView), slices.DeleteFunc(slices.Clone(inserted), isView)); err != nil {
+			return err
+		}
+		if _, err := conn.Exec(ctx, sequencesSQL(n.sequences), pgx.QueryExecModeCacheStatement, n.sequences, n.lastValues, n.areCalled); err != nil {
+			return err
+		}
+		return refreshViews(ctx, conn, lists.Keep(inserted, isView))
+	})
 }
 
 // replicaTriggersSQL returns the statements that turn off the tables' triggers which fire even in a replica, and on again.
@@ -151,7 +155,7 @@ func replaceRows(ctx context.Context, conn *pgx.Conn, deleted, inserted []*datab
 		return nil
 	}
 	var before, after string
-	if err := conn.QueryRow(ctx, replicaTriggersSQL, tables).Scan(&before, &after); err != nil {
+	if err := conn.QueryRow(ctx, replicaTriggersSQL, pgx.QueryExecModeCacheStatement, tables).Scan(&before, &after); err != nil {
 		return err
 	}
 	for _, rows := range deleted {
