@@ -30,7 +30,8 @@ func (t *trial) rememberStartups(ctx context.Context, pace scenario.Pace) error 
 	s := t.system
 	isNew := func(in *target.Instance) bool {
 		_, isKnown := s.startupByInstance[in.ID]
-		return !isKnown && in.Status().IsRunning && !slices.Contains(t.inherited, in)
+		mayBeFirstStart := !isKnown || !s.isOfRoutes // the first order must meet it as it would after a boot
+		return mayBeFirstStart && in.Status().IsRunning && !slices.Contains(t.inherited, in)
 	}
 	started := slices.DeleteFunc(t.instances.All(), func(in *target.Instance) bool { return !isNew(in) })
 	if !t.keepsSystem || len(started) == 0 {
@@ -41,14 +42,27 @@ func (t *trial) rememberStartups(ctx context.Context, pace scenario.Pace) error 
 	}
 	defer t.proxyBoard.Resume()
 	for _, in := range started {
+		if _, isKnown := s.startupByInstance[in.ID]; isKnown {
+			continue
+		}
 		if events := t.startupEventsOf(in.ID); events != nil {
 			s.startupByInstance[in.ID] = startup{events, t.proxyBoard.CountsOf(in.ID)}
 		}
 	}
 	if !s.isOfRoutes && !t.isInStandingSystem && pace != scenario.Batch {
 		s.stateAfterStartup, _ = t.saveState(ctx) // without it, the next trial boots
+		s.hasStartupStoredNothing = s.stateAfterStartup != nil && t.hasStoredNothing(ctx, s.stateAfterStartup)
 	}
 	return nil
+}
+
+// hasStoredNothing is false for a container of the engine, whose files no state has.
+func (t *trial) hasStoredNothing(ctx context.Context, now *State) bool {
+	if t.launcher.UsesEngine() || !now.keys.IsEmpty() || !now.files.IsEmpty() {
+		return false
+	}
+	commits, err := t.commitLog.Read(ctx)
+	return err == nil && len(commits) == 0
 }
 
 // suspendAfterStartup reports whether it has suspended the system. It gives up at once if a fault fires, so that the orders meet that fault.
@@ -87,15 +101,33 @@ func (t *trial) startupEventsOf(id faults.Instance) (events []history.Event) {
 				return nil
 			}
 			e.Wire = new(*w)
-		default:
+		case e.Run == nil || e.Run.Instance != id.String():
 			continue
 		}
 		events = append(events, e)
+	}
+	if lacksSuccessOfRun(events) {
+		return nil
 	}
 	for i := range slices.Backward(events) {
 		events[i].At -= events[0].At
 	}
 	return events
+}
+
+// lacksSuccessOfRun reports whether a run of a scheduled relay has failed, or is still going.
+func lacksSuccessOfRun(events []history.Event) bool {
+	count := 0
+	for _, e := range events {
+		switch {
+		case e.Run == nil:
+		case e.Run.What == history.RunBegan:
+			count++
+		case e.Run.What == history.RunSucceeded:
+			count--
+		}
+	}
+	return count > 0
 }
 
 // mayCarryEvent is true for any message of a live trial, which does not know yet what an event is.

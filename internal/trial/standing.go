@@ -8,6 +8,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -59,9 +61,8 @@ func (t *trial) canShareSystem(j *Job) bool {
 // CanShareSystem is false for a scenario that changes its servers, or needs them set up in a way of its own.
 func CanShareSystem(m targets.Target, s scenario.Scenario) bool {
 	hasOwnSetup := !hasPlainSetup(s) || s.Watch != "" || len(s.PoisonOrders()) > 0
-	hasRunsOfItsOwn := m.Relay.Every > 0 || m.Relay.Debezium.IsSet() || (&target.Launcher{Target: m}).UsesEngine()
 	actsOnServer := slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Do.Traits().ActsOn == faults.AServer })
-	return !slices.Contains([]bool{hasOwnSetup, hasRunsOfItsOwn, actsOnServer}, true)
+	return !slices.Contains([]bool{hasOwnSetup, m.Relay.Debezium.IsSet(), actsOnServer}, true)
 }
 
 // takeSystem returns the standing system, suspended and with the trial's state. Otherwise it ends that system, and returns nil.
@@ -92,9 +93,19 @@ func (s *system) fits(l *target.Launcher, t *trial) bool {
 	if t.options.State != nil {
 		return true
 	}
-	// The state of orders has what the startup has stored, so a first start would not be one.
-	needsFirstStart := func(in *target.Instance) bool { return t.isAimedAtStartup(in.ID, s.startupByInstance[in.ID]) }
-	return s.stateAfterStartup != nil && !slices.ContainsFunc(g.All(), needsFirstStart)
+	needsBoot := func(in *target.Instance) bool {
+		return t.isAimedAtStartup(in.ID, s.startupByInstance[in.ID]) && !s.isRestartLikeFirstStart(in.ID)
+	}
+	return s.stateAfterStartup != nil && !slices.ContainsFunc(g.All(), needsBoot)
+}
+
+// isRestartLikeFirstStart is false if the instance may find what an earlier start has stored, because the state of orders includes that.
+func (s *system) isRestartLikeFirstStart(id faults.Instance) bool {
+	known, isKnown := s.startupByInstance[faults.Role(id.Role).Instance(0)]
+	mayLeaveTrace := func(e history.Event) bool {
+		return e.Wire != nil && !label.Of(e.Wire.Label).LeavesNoTrace()
+	}
+	return isKnown && s.hasStartupStoredNothing && !slices.ContainsFunc(known.events, mayLeaveTrace)
 }
 
 // mustStartAnew reports whether the trial cannot take over the instance's process.
@@ -152,6 +163,9 @@ func (j *Job) joinSystem(ctx context.Context, t *trial) error {
 func (t *trial) suspendForNextTrial(ctx context.Context) bool {
 	isDone := t.live != nil || t.isAtRest
 	if !t.keepsSystem || !isDone || t.system.stateSaver.err != nil {
+		return false
+	}
+	if t.scheduler.HasUnfinishedRun() { // it would go on into the next trial
 		return false
 	}
 	if !t.health.IsUndisturbed() || t.instances.HasOpenCall() || !t.proxyBoard.CanRenew() {

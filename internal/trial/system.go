@@ -38,8 +38,10 @@ type system struct {
 	startupByInstance map[faults.Instance]startup
 	// stateAfterStartup is what the trials of orders begin from.
 	stateAfterStartup *State
-	logEndByServer    map[faults.Server]uint64
-	untouchedDB       database.Database
+	// hasStartupStoredNothing means that this state has no commit of the processes, and no keys or files at all.
+	hasStartupStoredNothing bool
+	logEndByServer          map[faults.Server]uint64
+	untouchedDB             database.Database
 	// hasLastingReads is true once a process has been seen to keep a transaction open while it is idle.
 	hasLastingReads bool
 }

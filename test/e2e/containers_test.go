@@ -90,6 +90,23 @@ func TestRolesInContainers(t *testing.T) {
 	}
 }
 
+func TestContainersStandFromOneCellToTheNext(t *testing.T) {
+	turns.NeedServers(t)
+	s, err := openSession(t.Context(), session.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantNoLeftovers(t, s)
+	r := prepareRun(t, s, loadShop(t, "parts.yaml"))
+	// A container may keep what its first start has stored.
+	for point, wantsBoot := range map[string]bool{`relay.0/broker "publish" #1 unanswered`: false, `relay.0/postgres "connect" #1 unanswered`: true} {
+		v := executeAfterAnotherCell(t, r, withFaults(oneOrder, faultAt(point, "kill")))
+		if wantViolated(t, v, nil); v.IsFromStandingSystem == wantsBoot {
+			t.Errorf("the kill at %s ran in the standing system: %t", point, v.IsFromStandingSystem)
+		}
+	}
+}
+
 // A killed container restarts with its files and its network, however often it is killed.
 func TestAKilledContainerIsStartedAgain(t *testing.T) {
 	turns.NeedServers(t)

@@ -75,13 +75,16 @@ type costModel struct {
 }
 
 // predict returns the cost of a scenario's trial on a machine with enough processors, and how many processes of the
-// target it starts. Each silence in the scenario makes the trial wait for silenceTime.
-func (m costModel) predict(s scenario.Scenario, silenceTime time.Duration, boots bool) (total cost, starts int) {
+// target it starts. Each silence in the scenario makes the trial wait for silenceTime. Without a boot, it first restarts the given roles.
+func (m costModel) predict(s scenario.Scenario, silenceTime time.Duration, boots bool, restarted ...faults.Role) (total cost, starts int) {
 	placed, aborted := s.Orders()
 	orders := len(placed) + len(aborted)
 	total = m.setup
 	var firstStart time.Duration // the first processes of all roles start at the same time
 	planned, instances := trial.PlannedRestarts(m.target, s), map[string]int{}
+	for _, role := range restarted {
+		planned[role] += trial.InstanceCountByRole(m.target, s)[string(role)]
+	}
 	if boots {
 		planned, instances = trial.PlannedStarts(m.target, s), trial.InstanceCountByRole(m.target, s)
 	}

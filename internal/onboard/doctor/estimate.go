@@ -62,7 +62,7 @@ func (m costModel) estimate(p plannedRun, jobs Jobs, processors int) *Estimate {
 	add := func(s scenario.Scenario) time.Duration {
 		isKept := p.standing.isKeptBy(m.target, s)
 		boots := !isStanding || !isKept || p.standing.needsBoot(s)
-		c, starts := m.predict(s, m.silenceTime(s, hasStalled), boots)
+		c, starts := m.predict(s, m.silenceTime(s, hasStalled), boots, p.standing.rolesToStart(s)...)
 		isStanding = isKept
 		total, e.Starts = total.plus(c), e.Starts+starts
 		return c.wall

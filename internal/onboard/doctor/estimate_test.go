@@ -81,6 +81,17 @@ func TestEstimateBootsOnlyWhereNoSystemStands(t *testing.T) {
 	}
 }
 
+func TestOnlyAStartupThatWritesIsEstimatedAsABoot(t *testing.T) {
+	batch := cellWith(faults.Fault{Do: faults.Cut}).Scenario
+	batch.Pace = scenario.Batch
+	for label, want := range map[string]bool{"select outbox idle": false, "insert workers": true} {
+		s := standingOf([]history.Event{{Wire: &history.Wire{Link: "relay.0/postgres", What: history.WireReply, Label: label, N: 1}}})
+		if got := s.needsBoot(batch); got != want || !slices.Equal(s.rolesToStart(batch), []faults.Role{faults.Relay}) {
+			t.Errorf("%s: a boot: %t, and %v start", label, got, s.rolesToStart(batch))
+		}
+	}
+}
+
 func TestEstimateIsLimitedByWhatIsScarce(t *testing.T) {
 	cuts := slices.Repeat([][]plan.Cell{{cellWith(faults.Fault{Do: faults.Cut})}}, 8)
 	outage := []plan.Cell{cellWith(faults.Fault{Do: faults.Cut, For: 50 * time.Second})}

@@ -7,6 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -43,8 +44,17 @@ func (s standing) isKeptBy(t targets.Target, of scenario.Scenario) bool {
 
 // needsBoot is true for a recording of orders, which has to show a first use, and for a scenario that needs a first start.
 func (s standing) needsBoot(of scenario.Scenario) bool {
-	isRecording := len(of.AllFaults()) == 0 && of.Route == ""
-	return isRecording || trial.IsAimedAtStartup(of, faults.Relay.Instance(0), s.isInStartup)
+	isRecording, started := len(of.AllFaults()) == 0 && of.Route == "", s.rolesToStart(of)
+	return isRecording || slices.ContainsFunc(s.startup, func(w *history.Wire) bool {
+		return slices.Contains(started, history.RoleOf(w.Link)) && !label.Of(w.Label).LeavesNoTrace()
+	})
+}
+
+// rolesToStart returns the roles whose running processes are of no use to the scenario.
+func (s standing) rolesToStart(of scenario.Scenario) []faults.Role {
+	return lists.Keep(faults.Roles(), func(role faults.Role) bool {
+		return trial.IsAimedAtStartup(of, role.Instance(0), func(p faults.Point) bool { return p.Link.Is(role) && s.isInStartup(p) })
+	})
 }
 
 func (s standing) isInStartup(p faults.Point) bool {

@@ -115,6 +115,17 @@ func (l Label) IsConnectionSetup() bool {
 	return strings.HasPrefix(string(l), "api ")
 }
 
+// LeavesNoTrace reports whether the server is sure to forget the exchange when its connection ends. The label does not show
+// whether a select calls a function that writes.
+func (l Label) LeavesNoTrace() bool {
+	switch l {
+	case "", Connect, Ping, "set", "show", Listen, Begin, Commit, Rollback, ChannelOpen, "channel.close", "connection.close", ConfirmSelect, TxSelect, "basic.qos":
+		return true
+	default:
+		return l.IsIdle() || l.Kind() == KindSelect
+	}
+}
+
 // IsConsumerGroupRequest reports whether a Kafka client joins or leaves its group, or asks about it.
 func (l Label) IsConsumerGroupRequest() bool { return strings.HasSuffix(string(l), " group") }
 

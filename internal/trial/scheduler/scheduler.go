@@ -33,26 +33,47 @@ type Config struct {
 // Scheduler runs the scheduled relay of one trial. The zero value is ready to use, and does nothing until [Scheduler.Start].
 type Scheduler struct {
 	isSuspended atomic.Bool
-	goroutines  sync.WaitGroup
+	// unfinishedCount keeps counting a run that ends after the context, because an app may still work on its request.
+	unfinishedCount atomic.Int32
+	goroutines      sync.WaitGroup
 }
 
-// Start begins runs in the background until the context ends.
+// Start begins runs in the background until the context ends. Their numbers follow those that the history has inherited.
 func (s *Scheduler) Start(ctx context.Context, c Config) {
-	countByInstance := map[*target.Instance]int{}
+	countByInstance := map[string]int{}
+	for _, e := range c.Recorder.History() {
+		if e.Run != nil {
+			countByInstance[e.Run.Instance] = e.Run.N
+		}
+	}
 	beginDueRuns := func() (isDone bool, _ error) {
 		for _, in := range c.Instances {
 			if s.isSuspended.Load() || !c.isDue(in) {
 				continue
 			}
-			countByInstance[in]++
-			run := history.Run{Instance: in.ID.String(), N: countByInstance[in], What: history.RunBegan}
+			if s.unfinishedCount.Add(1); ctx.Err() != nil { // in this order, no run escapes [Scheduler.HasUnfinishedRun]
+				return true, nil
+			}
+			countByInstance[in.ID.String()]++
+			run := history.Run{Instance: in.ID.String(), N: countByInstance[in.ID.String()], What: history.RunBegan}
 			c.record(run)
-			s.goroutines.Go(func() { c.finish(run, in.RunOnce(ctx, c.Request)) })
+			s.goroutines.Go(func() { s.carryOut(ctx, c, in, run) })
 		}
 		return false, nil
 	}
 	s.goroutines.Go(func() { _ = c.Recorder.PollUntil(ctx, beginDueRuns) }) // only the context ends it
 }
+
+func (s *Scheduler) carryOut(ctx context.Context, c Config, in *target.Instance, run history.Run) {
+	err := in.RunOnce(ctx, c.Request)
+	if ctx.Err() == nil {
+		s.unfinishedCount.Add(-1)
+	}
+	c.finish(run, err)
+}
+
+// HasUnfinishedRun reports whether the end of the context has met a run.
+func (s *Scheduler) HasUnfinishedRun() bool { return s.unfinishedCount.Load() > 0 }
 
 // Suspend keeps new runs from beginning until [Scheduler.Resume].
 func (s *Scheduler) Suspend() { s.isSuspended.Store(true) }

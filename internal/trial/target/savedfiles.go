@@ -17,6 +17,9 @@ type SavedFiles struct {
 	volumes savedVolumes
 }
 
+// IsEmpty reports whether the roles had stored no file.
+func (s SavedFiles) IsEmpty() bool { return s.data.IsEmpty() && !s.volumes.hasChanges() }
+
 // savedVolumes is by the volumes' names.
 type savedVolumes map[string]savedVolume
 

@@ -17,6 +17,11 @@ import (
 // SavedKeys holds the keys of each Redis of a trial. It never changes.
 type SavedKeys struct{ byServer map[string][]savedKey }
 
+// IsEmpty reports whether no server had a key.
+func (s SavedKeys) IsEmpty() bool {
+	return len(slices.Concat(slices.Collect(maps.Values(s.byServer))...)) == 0
+}
+
 type savedKey struct {
 	*keyContent
 	// millisecondsLeft is 0 for a key that does not expire.
