@@ -125,11 +125,7 @@ func judgeFacts(h []Event, f *facts.Facts, invalid []string) Judgement {
 		if f == nil {
 			finding.UnknownReasons = []string{"nothing can be judged: " + invalid[0]}
 		} else {
-			finding = applyRule(rule, review)
-			if what := f.Restarts.DescribeSweepingLoss(); what != "" && len(finding.Violations) > 0 {
-				finding.UnknownReasons = append(finding.UnknownReasons, finding.Violations[0].Summary+", but a server lost data in its restart")
-				finding.Violations, j.Blame = nil, what
-			}
+			finding = j.blameServerFor(applyRule(rule, review), f)
 		}
 		if slices.Contains(claims, rule.Name) || !rule.MayNotApply || !finding.NotApplicable {
 			j.add(rule, claimed, finding)
@@ -147,19 +143,33 @@ func judgeFacts(h []Event, f *facts.Facts, invalid []string) Judgement {
 	crash := runCatchingPanic("checking whether a server lost data", func() {
 		j.Blame = cmp.Or(j.Blame, check.DescribeUndoneOrders(f), check.DescribeRestartLoss(f), check.DescribeBrokerLoss(f))
 	})
-	for _, note := range rules.LateNotes(f) {
-		j.Notes = append(j.Notes, Note{Text: note.Text, Outcome: Late, Fault: note.Fault})
-	}
-	for _, text := range slices.Concat(rules.TimerNotes(f), rules.PoisonNotes(f), rules.GivenUpNotes(f), rules.ParkedNotes(f), rules.StateNotes(f), rules.AlarmNotes(f), f.History.LatestReading(history.LedgerWitness).Unlisted) {
-		j.Notes = append(j.Notes, Note{Text: text})
-	}
-	if text := rules.IDOnlyNote(f); text != "" {
-		j.Notes = append(j.Notes, Note{Text: text, IsAboutTarget: true})
-	}
+	j.Notes = append(j.Notes, notesOf(f)...)
 	if j.Why = append(reasonsNotToPass(f), crash...); len(j.Why) > 0 {
 		j.Verdict = j.Verdict.Worse(UnknownResult)
 	}
 	return j
+}
+
+// blameServerFor takes a finding's violations away if a server has lost data in its restart.
+func (j *Judgement) blameServerFor(finding rules.Finding, f *facts.Facts) rules.Finding {
+	if what := f.Restarts.DescribeSweepingLoss(); what != "" && len(finding.Violations) > 0 {
+		finding.UnknownReasons = append(finding.UnknownReasons, finding.Violations[0].Summary+", but a server lost data in its restart")
+		finding.Violations, j.Blame = nil, what
+	}
+	return finding
+}
+
+func notesOf(f *facts.Facts) (notes []Note) {
+	for _, note := range rules.LateNotes(f) {
+		notes = append(notes, Note{Text: note.Text, Outcome: Late, Fault: note.Fault})
+	}
+	for _, text := range slices.Concat(rules.TimerNotes(f), rules.PoisonNotes(f), rules.GivenUpNotes(f), rules.ParkedNotes(f), rules.StateNotes(f), rules.AlarmNotes(f), f.History.LatestReading(history.LedgerWitness).Unlisted) {
+		notes = append(notes, Note{Text: text})
+	}
+	if text := rules.IDOnlyNote(f); text != "" {
+		notes = append(notes, Note{Text: text, IsAboutTarget: true})
+	}
+	return notes
 }
 
 // add appends the result of one property, and updates the overall verdict.

@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 	"unicode"
 
@@ -92,22 +91,10 @@ type index struct {
 	rowByIdentity     map[string]outboxrow.Row
 }
 
-// orderColumnPatternByTable spares each reading of the effects the compilation of a pattern.
-var orderColumnPatternByTable sync.Map
-
-func orderColumnPatternOf(orderTable string) *lazyregexp.Regexp {
-	pattern, isKnown := orderColumnPatternByTable.Load(orderTable)
-	if !isKnown {
-		singular := cmp.Or(strings.TrimRight(strings.ToValidUTF8(orderTable, ""), "ies"), "order")
-		pattern = lazyregexp.New(`(?i)(order|aggregate|entity|` + regexp.QuoteMeta(singular) + `[eyi]*s*)_?(id|no|number|ref)$`)
-		orderColumnPatternByTable.Store(orderTable, pattern)
-	}
-	return pattern.(*lazyregexp.Regexp)
-}
-
 func newIndex(orderTable string) *index {
+	singular := cmp.Or(strings.TrimRight(strings.ToValidUTF8(orderTable, ""), "ies"), "order")
 	return &index{
-		orderTable: orderTable, orderColumn: orderColumnPatternOf(orderTable),
+		orderTable: orderTable, orderColumn: lazyregexp.New(`(?i)(order|aggregate|entity|` + regexp.QuoteMeta(singular) + `[eyi]*s*)_?(id|no|number|ref)$`),
 		eventByID: map[string]*event{}, eventsByOrderName: map[string][]*event{}, rowByIdentity: map[string]outboxrow.Row{},
 	}
 }

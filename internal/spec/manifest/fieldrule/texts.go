@@ -14,12 +14,10 @@ var idInTextPattern = lazyregexp.New(`(\pL+)([^\pL\w]{1,4})([\w-]*\d[\w-]*)`)
 // value by the word before it.
 func ListIDsInTexts(m Message) []Field { return IDsInTextsOf(List(m)) }
 
-// withoutSpace is needed because spaces separate the parts of a rule.
-var withoutSpace = strings.NewReplacer(" ", `\s`, "\t", `\s`, "\r", `\s`, "\n", `\s`)
-
 // IDsInTextsOf is [ListIDsInTexts] for a caller that has the result of [List].
 func IDsInTextsOf(fields []Field) (list []Field) {
 	const maxForEachField = 50
+	withoutSpace := strings.NewReplacer(" ", `\s`, "\t", `\s`, "\r", `\s`, "\n", `\s`) // spaces separate the parts of a rule
 	for _, f := range fields {
 		if !strings.ContainsAny(f.Value, "0123456789") {
 			continue
