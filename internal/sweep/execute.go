@@ -46,7 +46,8 @@ func (w Worker) answer(ctx context.Context, q gate.Question, trials ...gate.Tria
 	t := trials[d.Index]
 	t.Judgement, t.HasUnprovenFailure = d.Judgement, d.Step == gate.SayUnknown
 	isLikeReplay := func(t gate.Trial) bool {
-		return t.Stray == trial.NotStrayed && (t.IsFromStandingSystem || p == gate.ForCell && t.IsShortened)
+		isShortCell := p == gate.ForCell && t.IsShortened
+		return t.Stray == trial.NotStrayed && (t.IsFromStandingSystem || isShortCell)
 	}
 	if i := slices.IndexFunc(trials[:d.Index], isLikeReplay); i >= 0 {
 		t.Replays = triage.Replay{Properties: triage.ViolatedProperties(trials[i].Judgement), Took: time.Since(begin) / time.Duration(len(trials))}

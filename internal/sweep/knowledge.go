@@ -25,7 +25,8 @@ func (r *Run) newQuestion(s scenario.Scenario, p gate.Purpose, given trial.Optio
 	use, needsNewApp := r.memories.of(s.Route, r.SystemUse())
 	expectsViolation := func() bool { return r.Findings.ExpectsViolation(s, p == gate.ForExploring) }
 	// A relay often gives up, and a long outage costs more than a boot. So its first trial must be able to prove that.
-	if p == gate.ForRecording && r.needsFirstUse(s) || slices.ContainsFunc(s.Faults, plan.IsLongBrokerOutage) && !expectsViolation() {
+	mayHaveToProve := slices.ContainsFunc(s.Faults, plan.IsLongBrokerOutage) && !expectsViolation()
+	if mayHaveToProve || p == gate.ForRecording && r.needsFirstUse(s) {
 		use = use.OnBoot()
 	}
 	return gate.Question{
@@ -44,7 +45,10 @@ func (r *Run) newQuestion(s scenario.Scenario, p gate.Purpose, given trial.Optio
 // leavesProofToOthers reports whether a trial's full waits would be wasted. They prove nothing in a standing system, and on a boot
 // they would probably prove the bug that another trial is proving.
 func (r *Run) leavesProofToOthers(o trial.Overdue) bool {
-	return o.SeemsLost && !r.hasRepairedLate.Load() && (o.IsInStandingSystem || r.proofs.isAnyUnderWay())
+	if !o.SeemsLost || r.hasRepairedLate.Load() {
+		return false
+	}
+	return o.IsInStandingSystem || r.proofs.isAnyUnderWay()
 }
 
 // needsFirstUse reports whether a recording has to show what processes do only for their first order, such as to connect. A quick

@@ -365,7 +365,8 @@ type Overdue struct{ SeemsLost, IsInStandingSystem bool }
 // ShortensWaitsAt reports whether a trial that has this outlook goes on as a recheck.
 func (o Options) ShortensWaitsAt(now outlook.Outlook, isInStandingSystem bool) bool {
 	isOver := now.Step == outlook.Finish || now.Step == outlook.GiveUp
-	if o.MayShortenWaits == nil || isOver || !now.IsOverdue && !now.SeemsLost {
+	isLate := now.IsOverdue || now.SeemsLost
+	if o.MayShortenWaits == nil || isOver || !isLate {
 		return false
 	}
 	return o.MayShortenWaits(Overdue{now.SeemsLost, isInStandingSystem})

@@ -237,7 +237,8 @@ func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) 
 // IsAtRest reports whether the last wait has shown that the target has nothing left to do. After a probe's restart, no process
 // remembers what is missing.
 func IsAtRest(last properties.Drain, isComplete, hasProbeRestarted bool) bool {
-	isOver := isComplete || last.Basis == properties.BasisPendingZero || last.Basis != properties.BasisNone && hasProbeRestarted
+	isForgotten := last.Basis != properties.BasisNone && hasProbeRestarted
+	isOver := isComplete || last.Basis == properties.BasisPendingZero || isForgotten
 	return isOver && last.Restless+last.Requeued == ""
 }
 

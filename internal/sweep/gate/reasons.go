@@ -88,13 +88,16 @@ func (s state) repeatOnBoot() (trial.Options, bool) {
 
 // hasMissedFirstUse reports whether the trial's only flaw is that a warm process has left out the request that its fault was waiting for.
 func (q Question) hasMissedFirstUse(t Trial) bool {
-	isOtherwiseUsual := t.isJudged() && !t.hasViolation() && !t.TargetMisbehaved && t.Stray == trial.NotStrayed
-	return q.SkipsFirstUse && t.IsFromStandingSystem && !t.AllFaultsFired() && isOtherwiseUsual
+	hasMissedFault := t.IsFromStandingSystem && t.isJudged() && !t.AllFaultsFired()
+	return q.SkipsFirstUse && hasMissedFault && t.isUneventful()
 }
 
 func (t Trial) isCleanPass() bool {
-	isInDoubt := t.TargetMisbehaved || t.Stray != trial.NotStrayed
-	return t.hasPassed() && !t.hasViolation() && !isInDoubt && !t.wasShortenedOnItsWay()
+	return t.hasPassed() && t.isUneventful() && !t.wasShortenedOnItsWay()
+}
+
+func (t Trial) isUneventful() bool {
+	return !t.hasViolation() && !t.TargetMisbehaved && t.Stray == trial.NotStrayed
 }
 
 func (t Trial) wasShortenedOnItsWay() bool { return t.IsShortened && !t.Options.IsRecheck }
