@@ -52,7 +52,7 @@ func (w Worker) ExecuteCell(ctx context.Context, c plan.Cell) (triage.Trial, err
 		purpose = gate.ForNewBug
 	}
 	q := w.run.newQuestion(c.Scenario, purpose, trial.Options{})
-	q.SkipsFirstUse = w.run.Options.Quick && c.MayNotRecur && c.Fault.Do == faults.Cut
+	q.SkipsFirstUse = w.run.Options.Quick && c.MayBeOfDriver()
 	t, err := w.answer(ctx, q)
 	if t.FollowsHazard = c.FollowsHazard; w.proofs != nil {
 		w.proofs.noteResult(w.jobIndex, t)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // Cell is one fault at one point of a recorded run. It is the unit of coverage.
@@ -123,4 +124,14 @@ const ReasonHitBackground = "a fault that was meant for an order, and hit traffi
 // OmissionReasons lists the reasons of all rules for omitting a cell, in the same order as the docs.
 func OmissionReasons() []string {
 	return []string{ReasonIdle, ReasonSetup, ReasonEquivalent, ReasonNextRequest, ReasonTransient, ReasonSecondConnection, ReasonSameSetup, ReasonNotARelay, ReasonBeforeOverlap, ReasonSameState, ReasonFurtherInstance, ReasonFailedConnect, ReasonDependsOnTiming, ReasonDifferentRecovery, ReasonAlreadyFailed, ReasonAlreadyStalled}
+}
+
+// MayBeOfDriver reports whether the cell cuts a statement that a driver may send only for its first connection. A read of the target's
+// own tables is none: it may fill a cache, which then keeps what an error has left.
+func (c Cell) MayBeOfDriver() bool {
+	if !c.MayNotRecur || c.Fault.Do != faults.Cut {
+		return false
+	}
+	l := label.Of(c.Fault.At.Label)
+	return l.Kind() != label.KindSelect || l.ReadsCatalog() || strings.Contains(string(l), "()")
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
 func TestAPublishThatNobodyConfirmsIsCutFirst(t *testing.T) {
@@ -32,6 +33,16 @@ func TestAPublishThatNobodyConfirmsIsCutFirst(t *testing.T) {
 	for _, c := range cells {
 		if !slices.ContainsFunc(c.Scenario.Faults, func(f faults.Fault) bool { return f.String() == c.Fault.String() }) {
 			t.Errorf("the scenario of %s has the faults %v", c, c.Scenario.Faults)
+		}
+	}
+}
+
+func TestOnlyAStatementWithoutATableOfTheTargetMayBeADrivers(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]bool{"select version()": true, "select pg_type idle": true, "savepoint": true, "select subscriptions": false} {
+		c := plan.Cell{MayNotRecur: true, Fault: faults.Fault{Do: faults.Cut, At: &faults.Point{Label: text}}}
+		if c.MayBeOfDriver() != want {
+			t.Errorf("%q may be a driver's: %t", text, !want)
 		}
 	}
 }
