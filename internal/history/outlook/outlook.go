@@ -179,7 +179,8 @@ func (f *Fold) Ask(q Question) Outlook {
 	switch {
 	case q.Purpose == ForVerdict:
 		f.decideVerdictWait(&o, r, q)
-		o.SeemsLost = o.Step == Probe || w.forHop(f.outboxHop()).isForgotten() || w.forHop(f.consumerHop()).isForgotten()
+		isLate := o.Step == Probe || w.forHop(f.outboxHop()).isForgotten() || w.forHop(f.consumerHop()).isForgotten()
+		o.SeemsLost = isLate && (!q.HasUnfiredFault || f.health.lastFiredAt > 0) // before any fault, the relay is only slow
 	case o.IsAnythingMissing:
 		w.addFor(Deadlines, f.publisher, Indefinitely) // the pace ends such a wait
 	default:

@@ -46,3 +46,13 @@ func TestOnlyTheProbesBeforeARestartTakeTheHourInSmallSteps(t *testing.T) {
 		t.Errorf("the longest steps of each first hour are %v, want %v", longestByRound, want)
 	}
 }
+
+func TestNothingSeemsLostWhileTheFirstFaultHasYetToFire(t *testing.T) {
+	w := owingAnEvent(t, unstated(), 0)
+	w.pass(time.Minute)
+	for _, hasUnfiredFault := range []bool{true, false} {
+		if w.fold.Ask(Question{Now: w.now, HasUnfiredFault: hasUnfiredFault}).SeemsLost == hasUnfiredFault {
+			t.Errorf("with an unfired fault %t, the event must seem lost: %t", hasUnfiredFault, !hasUnfiredFault)
+		}
+	}
+}
