@@ -56,6 +56,7 @@ type initCommand struct {
 	givenWords []string
 	// awaitsAcceptance means that only --yes is missing, so that the flags for the missing keys would be wrong advice.
 	awaitsAcceptance bool
+	printedOnce      []string
 	service          *service.Service
 	supplier         *supply.Supplier
 	attempts         *attemptPrinter
@@ -269,7 +270,9 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 		words = append(words, "--stop-at-first")
 	}
 	c.linePrinter.printLineToPaste("test", c.serverFlags.nextCommand(words...))
-	session.Of(session.Handle(*s)).UseSchemaByApp(target, found.SchemaByApp)
+	if next := &session.Of(session.Handle(*s)).Next; !next.KeepsJobs {
+		next.SchemaByApp = found.SchemaByApp
+	}
 	run := runCommand{app: c.app}
 	verdict, err := run.runAndReport(ctx, target, o, func(use func(*harness.Session) error) error {
 		defer c.app.progressMeter.ClearStatusLine()

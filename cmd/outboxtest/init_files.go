@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/docs"
@@ -67,7 +68,7 @@ func (c *initCommand) saveManifest(path string, text []byte) error {
 	if err := atomicfile.WriteBytes(path, text); err != nil {
 		return exit.BadInput("write the manifest: %v", err)
 	}
-	c.linePrinter.printLabeledLine("wrote", "%s", path+schemaNote)
+	c.printOnce("wrote", path+schemaNote)
 	return nil
 }
 
@@ -90,4 +91,12 @@ func (c *initCommand) writeUnseenManifest(path string) (properties.Verdict, erro
 	}
 	c.linePrinter.printLineToPaste("next", c.serverFlags.nextCommand("doctor", path))
 	return properties.Pass, nil
+}
+
+// printOnce is for the lines about the manifest, which is written after the recording and again with its routes.
+func (c *initCommand) printOnce(label, text string) {
+	if !slices.Contains(c.printedOnce, label+text) {
+		c.printedOnce = append(c.printedOnce, label+text)
+		c.linePrinter.printLabeledLine(label, "%s", text)
+	}
 }

@@ -52,7 +52,7 @@ func (c *initCommand) findRecordedRoutes(ctx context.Context, s *session.Session
 		}
 		defer func() {
 			if !hasRoutes && err == nil { // it would not work, and the next attempt would need --force
-				err = os.RemoveAll(path)
+				c.printedOnce, err = nil, os.RemoveAll(path)
 			}
 		}()
 	}
@@ -118,11 +118,11 @@ func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, reques
 	if err != nil {
 		return false, err
 	}
-	if recorded != nil {
-		s.UseSchemaByApp(target, c.recorder.LastStart().SchemaByApp)
+	if s.Next = (session.Handover{}); recorded != nil {
+		s.Next = session.Handover{Routes: recorded.Routes, KeepsJobs: true, SchemaByApp: c.recorder.LastStart().SchemaByApp}
 	}
 	c.linePrinter.printLabeledLine("routes", "sending each kind of request again from the state before it, to see what it owes")
-	found, err := routes.Learn(ctx, s, target, recorded, c.app.progressMeter.CallbackForTarget(c.manifestFileName))
+	found, err := routes.Learn(ctx, s, target, c.app.progressMeter.CallbackForTarget(c.manifestFileName))
 	c.app.progressMeter.ClearStatusLine()
 	if failure, isOfTarget := errors.AsType[*trial.TargetError](err); isOfTarget {
 		c.linePrinter.printLabeledLine("not judged", "%v", failure)
@@ -139,7 +139,7 @@ func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, reques
 			c.service.NoteGuessedKey(r.Name, r.Resend.Key.Rule)
 		}
 	}
-	s.KeepRoutes(found)
+	s.Next = session.Handover{Routes: routes.Known(found), KeepsJobs: true}
 	return true, nil
 }
 
@@ -171,7 +171,7 @@ func (c *initCommand) printRoutes(found sweep.Routes) {
 func findUpdatesOfRoutes(ctx context.Context, s *session.Session, target manifest.Target) ([]watch.Update, error) {
 	listed := target.Routes
 	target.Routes = nil
-	found, err := routes.Learn(ctx, s, target, nil, nil)
+	found, err := routes.Learn(ctx, s, target, nil)
 	merged, hasGrown := routes.Merge(listed, routes.Entries(found))
 	if err != nil || !hasGrown {
 		return nil, err

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -34,8 +35,8 @@ func (c *initCommand) saveDraft(path string) error {
 			return exit.BadInput("store the secrets: %v", err)
 		}
 		slices.Sort(variables)
-		c.linePrinter.printLabeledLine("secrets", "stored in %s, which .gitignore lists; in CI, set each of its lines as an environment variable: %s",
-			filepath.Join(dir, secret.File), strings.Join(slices.Compact(variables), ", "))
+		c.printOnce("secrets", fmt.Sprintf("stored in %s, which .gitignore lists; in CI, set each of its lines as an environment variable: %s",
+			filepath.Join(dir, secret.File), strings.Join(slices.Compact(variables), ", ")))
 	}
 	return c.saveManifest(path, text)
 }

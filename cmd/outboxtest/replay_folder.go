@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/output"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -84,8 +85,9 @@ func (in replayInput) sharesServersWith(other replayInput) bool {
 func (c *replayCommand) replayGroup(ctx context.Context, folder string, group []replayInput, o harness.Options, out output.Output, doneBySource map[string]finishedReplay) error {
 	current := group[0]
 	err := c.app.withHarnessSession(ctx, o.For(current.targetOfServers()), func(s *harness.Session) error {
-		session.Of(session.Handle(*s)).SharePass()
+		pass := &routes.OnePass{Session: session.Of(session.Handle(*s))}
 		for _, current = range group {
+			pass.Session.Next.Routes = pass.Routes
 			own := o
 			if below, err := filepath.Rel(folder, filepath.Dir(current.source)); err == nil { // files in two subfolders may have one name
 				own.Out = filepath.Join(o.Out, below)

@@ -33,6 +33,9 @@ type Routes struct {
 	Silent, Notes, Doubts []string
 }
 
+// RouteSource returns a run's routes, or at least those that the scenario needs.
+type RouteSource func(context.Context, *Run, scenario.Scenario) (Routes, error)
+
 // UnjudgedRoute is a route with the reason why it has no verdict.
 type UnjudgedRoute struct{ Name, Why string }
 
@@ -59,7 +62,6 @@ func (r *Run) UseRoutes(routes Routes) {
 
 // RequestObserver is a [Job] that can play the manifest's requests.
 type RequestObserver interface {
-	ObserveRequests(ctx context.Context, state *trial.State, use trial.Observer) error
 	ObserveRequestsWith(ctx context.Context, o trial.Options, use trial.Observer) error
 }
 

@@ -92,6 +92,9 @@ type Servers struct {
 
 // Run is one complete test of one target. It holds the state that all phases of the test share.
 type Run struct {
+	// RouteSource is nil unless the requests were played before the run.
+	RouteSource RouteSource
+
 	Target    targets.Target
 	Options   Options
 	Servers   Servers

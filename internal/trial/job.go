@@ -98,6 +98,26 @@ type Job struct {
 
 // NewJob creates the target's schema in a template database. The target must already be built, see [Build].
 func NewJob(ctx context.Context, c Config) (*Job, error) {
+	j, err := newUnpreparedJob(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	j.clockChoice.UseRealClock(cmp.Or(skipper.WhyTargetNeedsRealClock(j.launcher.Target), c.Stack.WhyTimeCannotSkip()))
+	if j.clockChoice.WhyReal() == "" {
+		j.launcher.PutGoRunOnClock(ctx)
+	}
+	if err := j.prepareTarget(ctx); err != nil {
+		return nil, err
+	}
+	if server, mayEnd := c.Stack.Database.(database.TransactionEnder); mayEnd && j.clockChoice.WhyReal() == "" {
+		if j.launcher.TransactionTimeout, err = server.TransactionTimeout(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return j, nil
+}
+
+func newUnpreparedJob(ctx context.Context, c Config) (*Job, error) {
 	if manifest.HasOnlyRoutes(c.Target.Manifest) {
 		c.Target = manifest.WithoutOrders(c.Target)
 	}
@@ -116,24 +136,11 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 		Ports: cmp.Or(c.Ports, NewPortPool()), Containers: c.Containers, Log: cmp.Or(c.Log, slog.New(slog.DiscardHandler)),
 		SharedSchema: c.SharedSchema, ClassArchives: c.ClassArchives, Warn: c.Warn, Secrets: manifest.SecretsOf(c.Target).Forms(),
 	}
-	j := &Job{
+	return &Job{
 		launcher: launcher, standing: &standing{}, eventReader: events, cannotBeJudged: c.CannotBeJudged, cannotConnect: c.CannotConnect,
 		commitStyle: workload.NewCommitStyle(), usualStyle: c.UsualCommitStyle, login: cmp.Or(c.Login, &LoginChoice{}), startMonitor: cmp.Or(c.StartMonitor, NewStartMonitor()),
 		poolerObstacles: cmp.Or(c.PoolerObstacles, &PoolerObstacles{}), clockChoice: cmp.Or(c.ClockChoice, &ClockChoice{}),
-	}
-	j.clockChoice.UseRealClock(cmp.Or(skipper.WhyTargetNeedsRealClock(c.Target), c.Stack.WhyTimeCannotSkip()))
-	if j.clockChoice.WhyReal() == "" {
-		launcher.PutGoRunOnClock(ctx)
-	}
-	if err := j.prepareTarget(ctx); err != nil {
-		return nil, err
-	}
-	if server, mayEnd := c.Stack.Database.(database.TransactionEnder); mayEnd && j.clockChoice.WhyReal() == "" {
-		if launcher.TransactionTimeout, err = server.TransactionTimeout(ctx); err != nil {
-			return nil, err
-		}
-	}
-	return j, nil
+	}, nil
 }
 
 // AwaitClassArchives waits until the next start of a JVM has the archive that earlier trials have begun.
@@ -272,7 +279,7 @@ func (t *trial) createResources(ctx context.Context) (err error) {
 // dropResources drops what [trial.createResources] has created on the servers.
 func (t *trial) dropResources(ctx context.Context) (err error) {
 	if t.stream != nil {
-		err = errors.Join(t.stream.Drop(ctx), t.launcher.DropDestinationStreams(ctx))
+		err = errors.Join(t.stream.Drop(ctx), t.system.launcher.DropDestinationStreams(ctx))
 	}
 	if t.cluster != nil {
 		err = errors.Join(err, t.cluster.Close(ctx))

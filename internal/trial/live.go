@@ -38,17 +38,9 @@ type Live struct {
 	nextStream atomic.Pointer[broker.Stream]
 }
 
-// RunLive prepares a trial in which no process runs yet, calls use, and cleans up. The proxies call onWire under their lock.
-func (j *Job) RunLive(ctx context.Context, onWire func(wire.Observation), use func(context.Context, *Live) error) (Outcome, error) {
-	return j.RunLiveFrom(ctx, nil, onWire, use)
-}
-
-// RunLiveFrom is [Job.RunLive] for a trial that begins from a state, which may be nil.
-func (j *Job) RunLiveFrom(ctx context.Context, state *State, onWire func(wire.Observation), use func(context.Context, *Live) error) (Outcome, error) {
-	return j.runLive(ctx, Options{State: state}, onWire, use)
-}
-
-func (j *Job) runLive(ctx context.Context, o Options, onWire func(wire.Observation), use func(context.Context, *Live) error) (Outcome, error) {
+// RunLive prepares a trial that starts no process, calls use, and cleans up. The proxies call onWire under their lock. Of the options,
+// State, System and IsUrgent count.
+func (j *Job) RunLive(ctx context.Context, o Options, onWire func(wire.Observation), use func(context.Context, *Live) error) (Outcome, error) {
 	return j.executeWithAcceptedLogin(ctx, func() *trial {
 		return &trial{scenario: scenario.Scenario{Replicas: 1}, options: o, live: &Live{onWire: onWire, use: use}}
 	})
@@ -79,14 +71,11 @@ func (l *Live) Start(ctx context.Context, roles ...faults.Role) error {
 	if err := l.Instances.Start(roles...); err != nil {
 		return err
 	}
-	if err := l.trial.awaitReady(ctx, roles...); err != nil {
-		return err
-	}
-	if err := l.trial.rememberStartups(ctx, ""); err != nil {
-		return err
-	}
-	return l.trial.awaitTimeOfState(ctx)
+	return l.trial.awaitReady(ctx, roles...)
 }
+
+// RememberStartups lets later trials take over the processes of a system that is kept. Call it before they get any work.
+func (l *Live) RememberStartups(ctx context.Context) error { return l.trial.rememberStartups(ctx, "") }
 
 // IsInStandingSystem reports whether earlier trials have used the same processes.
 func (l *Live) IsInStandingSystem() bool { return l.trial.isInStandingSystem }

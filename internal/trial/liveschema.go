@@ -16,9 +16,10 @@ import (
 var migrationLogPattern = regexp.MustCompile(`(?i)(schema_(history|version)|migrations(history)?|databasechangelog(lock)?|(alembic|db)_version)\W?$`)
 
 // KeepSchema returns what the app has created while it started, in place of the step "schema: by app". Call it when only the app has
-// run. The result is nil if that step is cheap, or might leave something else.
+// run. The result is nil if that step is cheap, or might leave something else. Neither matters for a system that is kept: the step
+// cannot run beside it, and its trials get their rows from states.
 func (l *Live) KeepSchema(ctx context.Context, startTime time.Duration) *SharedSchema {
-	if startTime < target.SlowSchemaTime {
+	if startTime < target.SlowSchemaTime && !l.trial.keepsSystem {
 		return nil
 	}
 	kept, err := l.trial.launcher.DumpAsSchema(ctx, l.DB.Name())
@@ -37,6 +38,9 @@ func (l *Live) checkHasOnlySchema(ctx context.Context) error {
 		if slots, err := db.Slots(ctx); err != nil || len(slots) > 0 {
 			return errors.Join(errors.New("a dump has no replication slots"), err)
 		}
+	}
+	if l.trial.keepsSystem {
+		return nil
 	}
 	commits, err := database.AllCommits(ctx, l.DB)
 	for _, commit := range commits {

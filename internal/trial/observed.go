@@ -51,7 +51,13 @@ func (o *Observed) Attach(l *Live) {
 func (o *Observed) start(ctx context.Context, l *Live) error {
 	o.Attach(l)
 	l.BeginSchedule()
-	return l.Start(ctx, faults.Roles()...)
+	if err := l.Start(ctx, faults.Roles()...); err != nil {
+		return err
+	}
+	if err := l.RememberStartups(ctx); err != nil {
+		return err
+	}
+	return l.trial.awaitTimeOfState(ctx)
 }
 
 // Observe takes what the proxies see. They call it under their lock.

@@ -111,17 +111,12 @@ func WhyRouteDoesNotFit(r *Route, s scenario.Scenario) string {
 // Observer operates a live trial of the manifest's requests.
 type Observer func(context.Context, *Observed) error
 
-// ObserveRequests is [Job.RunLiveFrom] for the key requests. All processes are ready when it calls use.
-func (j *Job) ObserveRequests(ctx context.Context, state *State, use Observer) error {
-	return j.ObserveRequestsWith(ctx, Options{State: state}, use)
-}
-
-// ObserveRequestsWith is [Job.ObserveRequests] with the options State, System and IsUrgent. To leave the system standing, use must
-// leave it at rest.
+// ObserveRequestsWith is [Job.RunLive] for the key requests. All processes are ready when it calls use. To leave the system standing,
+// use must leave it at rest.
 func (j *Job) ObserveRequestsWith(ctx context.Context, options Options, use Observer) error {
 	_, err := j.withTarget(manifest.WithoutOrders(j.launcher.Target), func(j *Job) (Outcome, error) {
 		o := &Observed{}
-		return j.runLive(ctx, options, o.Observe, func(ctx context.Context, l *Live) error {
+		return j.RunLive(ctx, options, o.Observe, func(ctx context.Context, l *Live) error {
 			if err := o.start(ctx, l); err != nil {
 				return err
 			}

@@ -112,7 +112,7 @@ type stateTrial struct {
 
 func runFromState(t *testing.T, j *Job, s *State, use func(stateTrial)) {
 	t.Helper()
-	_, err := j.RunLiveFrom(t.Context(), s, func(wire.Observation) {}, func(_ context.Context, l *Live) error {
+	_, err := j.RunLive(t.Context(), Options{State: s}, func(wire.Observation) {}, func(_ context.Context, l *Live) error {
 		use(stateTrial{l, t})
 		return nil
 	})

@@ -28,6 +28,20 @@ func (e Entrance) Replace(upstream string, protocol Protocol) {
 	e.link.upstream, e.link.newCodec = upstream, protocol
 }
 
+// IsInUse reports whether a client is connected.
+func (e Entrance) IsInUse() bool {
+	e.link.board.mu.Lock()
+	defer e.link.board.mu.Unlock()
+	return len(e.link.liveConns()) > 0
+}
+
+// Remove frees the link's name. The entrance must not be in use, and must get no further client.
+func (e Entrance) Remove() {
+	e.link.board.mu.Lock()
+	defer e.link.board.mu.Unlock()
+	e.link.board.network.remove(e.link)
+}
+
 // handedConn holds the two ends of a connection.
 type handedConn struct {
 	client       net.Conn

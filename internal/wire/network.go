@@ -2,6 +2,7 @@ package wire
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
 )
@@ -29,10 +30,9 @@ func (net linkRegistry) add(l *link) error {
 	return nil
 }
 
-// remove removes l, which must be the most recently added link.
 func (net linkRegistry) remove(l *link) {
 	delete(net.linksByName, l.name)
-	l.instance.links = l.instance.links[:len(l.instance.links)-1]
+	l.instance.links = slices.DeleteFunc(l.instance.links, func(other *link) bool { return other == l })
 }
 
 func (net linkRegistry) instance(i faults.Instance) *instance {

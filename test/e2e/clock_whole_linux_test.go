@@ -158,7 +158,7 @@ func TestTheClockStandsWhileInitDelaysAPublish(t *testing.T) {
 		t.Fatal(err)
 	}
 	const delay = 300 * time.Millisecond
-	out, err := job.RunLive(t.Context(), func(wire.Observation) {}, func(ctx context.Context, l *trial.Live) error {
+	out, err := job.RunLive(t.Context(), trial.Options{}, func(wire.Observation) {}, func(ctx context.Context, l *trial.Live) error {
 		delaying, end := context.WithCancel(ctx)
 		go func() { defer end(); l.DelayPublishes(ctx, 1, delay) }()
 		err := l.Start(ctx, faults.App, faults.Relay)

@@ -104,3 +104,51 @@ func (a Activity) HasSentAllOf(other Activity) bool {
 		return !slices.ContainsFunc(a.Sent, func(own Message) bool { return own.Topic == m.Topic && bytes.Equal(own.Body, m.Body) })
 	})
 }
+
+// Repeat is a request of a pass that was sent again alone, with all that has followed from it.
+type Repeat struct {
+	Of   PlayedRequest
+	Call Call
+	Activity
+	// MayBeRemembered means that its processes may have had the request before.
+	MayBeRemembered bool
+}
+
+// MissedStep returns a kind of step that a repeat may have left out, or "". The values in a pass often name the wrong request, so a
+// kind counts only if the pass has it more often than the repeats explain.
+func (b Background) MissedStep(p Pass, repeats []Repeat) string {
+	if len(p.Requests) == 0 {
+		return ""
+	}
+	explained, counts := map[string]int{}, make([]map[string]int, len(repeats))
+	for i, r := range repeats {
+		counts[i] = b.countKinds(Pass{Activity: r.Activity, Requests: []PlayedRequest{{Call: r.Call}}}.steps())
+		footprint := b.FootprintOf(r.Of.Call, p.Activity)
+		alike := lists.Keep(p.Requests, func(x PlayedRequest) bool { return x.Name == r.Of.Name && b.FootprintOf(x.Call, p.Activity) == footprint })
+		for kind, n := range counts[i] {
+			explained[kind] += n * len(alike)
+		}
+	}
+	steps := p.steps()
+	seen := b.countKinds(steps)
+	for i, r := range repeats {
+		index := slices.Index(p.Requests, r.Of)
+		mayBeOwn := func(s step) bool { return slices.Contains(s.owners, index) || len(s.owners) == 0 && s.at >= r.Of.SentAt }
+		for kind := range b.countKinds(lists.Keep(steps, mayBeOwn)) {
+			if r.MayBeRemembered && counts[i][kind] == 0 && seen[kind] > explained[kind] {
+				return kind
+			}
+		}
+	}
+	return ""
+}
+
+func (b Background) countKinds(steps []step) map[string]int {
+	counts := map[string]int{}
+	for _, s := range steps {
+		for _, kind := range b.kindsOf(s) {
+			counts[kind]++
+		}
+	}
+	return counts
+}

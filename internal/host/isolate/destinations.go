@@ -7,6 +7,7 @@ import (
 )
 
 // Destination is a further place to which the events go. Only its address tells it from the broker, which may be of the same kind.
+// The zero value only keeps the addresses of the others.
 type Destination struct {
 	// Name is the value of [Attempt.LedTo].
 	Name     string
@@ -26,7 +27,7 @@ func DestinationAddr(index int) string {
 // tryDestination hands the connection over if it is meant for a further destination, and reports whether it was.
 func (r *router) tryDestination(a Attempt, client net.Conn, firstBytes []byte) bool {
 	for i, d := range r.routes().Destinations {
-		if a.Port == portOf(DestinationAddr(i)) || a.isAt(d.UsualAddr) {
+		if isMeant := a.Port == portOf(DestinationAddr(i)) || a.isAt(d.UsualAddr); isMeant && d.HandOver != nil {
 			r.handOver(a, client, firstBytes, d)
 			return true
 		}

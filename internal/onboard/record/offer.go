@@ -127,7 +127,7 @@ func (o *offer) startAll(ctx context.Context) error {
 		return o.app.NewError(target.StageOrder, "has no tables", "")
 	}
 	o.ForgetMissingTable()
-	return nil
+	return o.Live.RememberStartups(ctx)
 }
 
 // playList takes the place of the clients.

@@ -219,7 +219,9 @@ func (r *Recorder) starterOn(s *session.Session) supply.Starter {
 			seen.observe(traffic)
 			observed.Observe(traffic)
 		}
-		o.Target = r.asRecorded(o.Target)
+		if o.Target = r.asRecorded(o.Target); o.Target.Requests != nil && !r.NeedsOrder() {
+			o.System = trial.BootAndKeep
+		}
 		o.ShouldStop = func(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
 			r.drafting.Lock()
 			defer r.drafting.Unlock()

@@ -15,23 +15,23 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 )
 
-// Learn finds the routes of a built target outside of a run. It plays the requests unless it gets a recording. The function onProgress
-// may be nil.
-func Learn(ctx context.Context, s *session.Session, t manifest.Target, recorded *Recording, onProgress func(sweep.Progress)) (found sweep.Routes, _ error) {
+// Learn finds the routes of a built target outside of a run. It leaves its first jobs standing, so that the next run may get them.
+// The function onProgress may be nil.
+func Learn(ctx context.Context, s *session.Session, t manifest.Target, onProgress func(sweep.Progress)) (found sweep.Routes, _ error) {
 	o := sweep.Options{Progress: onProgress, Secrets: s.SecretsOf(t), Log: cmp.Or(s.Options.Stack.Log, slog.New(slog.DiscardHandler))}
 	r, err := s.NewRun(ctx, t, o, time.Now())
 	if err != nil {
 		return sweep.Routes{}, err
 	}
-	if recorded == nil {
-		found, err = find(ctx, s, r, scenario.Scenario{})
-	} else {
-		found, err = recorded.learn(ctx, r)
-	}
-	if err == nil {
-		s.KeepJobs(r)
+	if found, err = find(ctx, s, r, scenario.Scenario{}); err == nil {
+		r.Pool.Jobs = nil
 	}
 	return found, errors.Join(err, r.Pool.StopAddedJobs())
+}
+
+// Known returns the source of routes that have been learned already.
+func Known(found sweep.Routes) sweep.RouteSource {
+	return func(context.Context, *sweep.Run, scenario.Scenario) (sweep.Routes, error) { return found, nil }
 }
 
 // Entries returns the value of the manifest's key routes.

@@ -113,10 +113,10 @@ func (p *playback) tryLesson(ctx context.Context, job lessonJob, s sample) (*les
 
 // isLikePass reports whether the request has done all that it did in the pass, and nothing of the earlier requests is mixed in.
 func (p *playback) isLikePass(l *lesson) bool {
-	if !l.hasWorked() || l.mayHaveExpired || !l.HasAll(p.background.ChangesOf(l.Call, p.activity), l.Calls[0]) {
+	if !l.hasWorked() || l.mayHaveExpired || !l.HasAll(p.background.ChangesOf(l.Call, p.whole.Activity), l.Calls[0]) {
 		return false
 	}
-	return p.background.BacklogAt(l.SentAt, p.activity, l.outbox).IsClearedBy(l.rest, l.Activity)
+	return p.background.BacklogAt(l.SentAt, p.whole.Activity, l.outbox).IsClearedBy(l.rest, l.Activity)
 }
 
 func (p *playback) tryLessonOnce(ctx context.Context, job lessonJob, l *lesson) (*lesson, error) {
@@ -169,14 +169,17 @@ func (l *lesson) saveStateAtRest(ctx context.Context, o *trial.Observed) (err er
 // lessonJob is a job with the way in which its lessons use its standing system.
 type lessonJob struct {
 	sweep.RequestObserver
-	use trial.SystemUse
+	use         trial.SystemUse
+	needsNewApp bool
 }
 
-func (j lessonJob) onBoot() lessonJob { return lessonJob{j.RequestObserver, j.use.OnBoot()} }
+func (j lessonJob) onBoot() lessonJob {
+	return lessonJob{RequestObserver: j.RequestObserver, use: j.use.OnBoot()}
+}
 
 // observe calls use in a system that has the state. A refused request leaves that system standing.
 func (j lessonJob) observe(ctx context.Context, state *trial.State, l *lesson, use trial.Observer) (refusal error) {
-	options := trial.Options{State: state, System: j.use, IsUrgent: l.isUrgent}
+	options := trial.Options{State: state, System: j.use, NewApp: j.needsNewApp, IsUrgent: l.isUrgent}
 	if len(l.session) > 0 { // no other lesson may find that session in the app's memory
 		options.System = trial.BootAndEnd
 	}

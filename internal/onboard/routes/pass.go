@@ -54,8 +54,11 @@ type playback struct {
 	samples    []*sample
 	background route.Background
 	oldRows    []route.OldRow
-	// activity is all that the service has done.
-	activity route.Activity
+	// whole is all that the service has done. [Player.Finish] sets it.
+	whole route.Pass
+	// bootTime is how long its processes took to start. isRemembered means that the lessons may meet those processes.
+	bootTime     time.Duration
+	isRemembered bool
 	// failureByName has the end of a sentence about each route's last failed request.
 	failureByName map[string]string
 	notes         []string
@@ -79,15 +82,13 @@ type Player struct {
 	footprintsByName map[string][]string
 	// countAtLastRest is the length of played when the service was last given time for its work.
 	countAtLastRest int
-	// whole is set by [Player.Finish].
-	whole        route.Pass
-	isAlwaysBusy bool
+	isAlwaysBusy    bool
 }
 
 // NewPlayer returns a player that holds the lock while it reads the trial's database.
 func NewPlayer(live *trial.Observed, reading sync.Locker) *Player {
 	p := &Player{live: live, turn: make(chan struct{}, 1), mu: reading, footprintsByName: map[string][]string{}}
-	p.failureByName = map[string]string{}
+	p.failureByName, p.bootTime, p.isRemembered = map[string]string{}, live.Elapsed(), true
 	return p
 }
 
@@ -95,7 +96,7 @@ func NewPlayer(live *trial.Observed, reading sync.Locker) *Player {
 func playOnJob(ctx context.Context, s *session.Session, r *sweep.Run) (played playback, _ error) {
 	r.ReportProgress("requests", 0, 1)
 	err := r.OnJobs(ctx, 1, func(ctx context.Context, job sweep.RequestObserver, _ int) error {
-		return job.ObserveRequests(ctx, nil, func(ctx context.Context, o *trial.Observed) (err error) {
+		return job.ObserveRequestsWith(ctx, trial.Options{System: r.SystemUse().OnBoot()}, func(ctx context.Context, o *trial.Observed) (err error) {
 			played, err = play(ctx, o, source{r.Target, s, r.Options.Secrets}, r.ReportRoute)
 			return err
 		})
@@ -177,7 +178,6 @@ func (p *Player) result() (playback, error) {
 	for i, r := range p.played {
 		p.played[i].isDurable, p.playedNames = p.background.FootprintOf(r.Call, activity) != "", lists.AppendNew(p.playedNames, r.Name)
 	}
-	p.activity = activity
 	p.keepOneOfEachKind(activity)
 	return p.playback, nil
 }

@@ -15,8 +15,8 @@ type Recording struct {
 	record.Outcome
 }
 
-// learn gives the pass the names of the run's target, and learns its routes.
-func (rec Recording) learn(ctx context.Context, r *sweep.Run) (sweep.Routes, error) {
+// Routes is a [sweep.RouteSource] for one run. It first gives the pass the names of that run's target.
+func (rec Recording) Routes(ctx context.Context, r *sweep.Run, sc scenario.Scenario) (sweep.Routes, error) {
 	p := rec.Player
 	for i := range p.whole.Sent {
 		m := &p.whole.Sent[i]
@@ -37,5 +37,5 @@ func (rec Recording) learn(ctx context.Context, r *sweep.Run) (sweep.Routes, err
 	if err != nil {
 		return sweep.Routes{}, err
 	}
-	return learnFrom(ctx, &pass, r, scenario.Scenario{})
+	return learnFrom(ctx, &pass, r, sc)
 }

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/route"
@@ -28,10 +27,6 @@ const maxTriedOrders = 3
 func AddTo(ctx context.Context, s *session.Session, r *sweep.Run, sc scenario.Scenario) error {
 	isOfOrders := sc.Route == "" && len(sc.Workload)+len(r.Options.Incidents) > 0
 	if r.Target.Requests == nil || isOfOrders && !manifest.HasOnlyRoutes(r.Target.Manifest) {
-		return nil
-	}
-	if known := s.TakeRoutes(); known != nil {
-		r.UseRoutes(*known)
 		return nil
 	}
 	found, err := find(ctx, s, r, sc)
@@ -53,12 +48,32 @@ type finder struct {
 	found   sweep.Routes
 }
 
-// find plays the requests on the run's jobs, and learns the routes.
+// find plays the requests on the run's jobs, unless that has been done, and learns the routes.
 func find(ctx context.Context, s *session.Session, r *sweep.Run, sc scenario.Scenario) (sweep.Routes, error) {
-	pass, err := s.PlayOnce(func() (playback, error) { return playOnJob(ctx, s, r) })
+	if r.RouteSource != nil {
+		return r.RouteSource(ctx, r, sc)
+	}
+	return (&OnePass{Session: s}).Routes(ctx, r, sc)
+}
+
+// OnePass plays the requests for the first run that asks for routes. All runs must have the same target, with the same code.
+type OnePass struct {
+	Session *session.Session
+	played  *playback
+}
+
+// Routes is a [sweep.RouteSource].
+func (p *OnePass) Routes(ctx context.Context, r *sweep.Run, sc scenario.Scenario) (sweep.Routes, error) {
+	if p.played != nil {
+		pass := *p.played
+		pass.isRemembered = false
+		return learnFrom(ctx, &pass, r, sc)
+	}
+	pass, err := playOnJob(ctx, p.Session, r)
 	if err != nil {
 		return sweep.Routes{}, err
 	}
+	p.played = new(pass)
 	return learnFrom(ctx, &pass, r, sc)
 }
 
@@ -90,28 +105,6 @@ const kindSeparator = " #"
 func baseName(name string) string {
 	base, _, _ := strings.Cut(name, kindSeparator)
 	return base
-}
-
-func (f *finder) takeLessons(ctx context.Context) error {
-	var done atomic.Int32
-	f.lessons = make([]*lesson, len(f.samples))
-	// A request that stores nothing may leave something in the app's memory, on which another must not come to rely.
-	var durable, others []int
-	for i, s := range f.samples {
-		if s.isDurable {
-			durable = append(durable, i)
-		} else {
-			others = append(others, i)
-		}
-	}
-	turns := slices.Concat(durable, others)
-	f.run.ReportProgress("routes", 0, len(f.samples))
-	return f.run.OnJobs(ctx, len(turns), func(ctx context.Context, job sweep.RequestObserver, turn int) (err error) {
-		i := turns[turn]
-		f.lessons[i], err = f.takeLesson(ctx, lessonJob{job, f.run.SystemUse()}, *f.samples[i])
-		f.run.ReportProgress("routes", int(done.Add(1)), len(f.samples))
-		return err
-	})
 }
 
 // nameRoutes adds each kind of each route. The requests of one route are of one kind if they owe the same for the same change.
@@ -253,7 +246,7 @@ func (f *finder) findOrder(ctx context.Context, name string) error {
 	slices.SortStableFunc(candidates, func(a, b *lesson) int { return route.CompareAsOrders(a.judged.Route, b.judged.Route) })
 	for _, l := range candidates[:min(len(candidates), maxTriedOrders)] {
 		err := f.run.OnJobs(ctx, 1, func(ctx context.Context, job sweep.RequestObserver, _ int) error {
-			why, err := l.tryToRepeat(ctx, lessonJob{job, f.run.SystemUse()})
+			why, err := l.tryToRepeat(ctx, lessonJob{RequestObserver: job, use: f.run.SystemUse()})
 			f.run.Options.Log.Debug("route tried as an order", "route", l.judged.Name, "obstacle", why)
 			return err
 		})

@@ -73,6 +73,8 @@ type Options struct {
 	MaySkipForEffect bool
 	// IsSchemaPresumed ends the watching if the service may create tables itself. KeepsSchema asks for [Findings.SchemaByApp].
 	IsSchemaPresumed, KeepsSchema bool
+	// System says whether the processes are left standing after a start that has worked, for trials that begin from its states.
+	System trial.SystemUse
 	// EndsAtRows ends the watching when the orders' rows are known.
 	EndsAtRows bool
 	// UnpolledPatience replaces the wait for the first event if it is not 0 and nothing polls a table.
@@ -120,7 +122,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	var out trial.Outcome
 	job, err := s.NewJob(ctx, o.Target)
 	if err == nil {
-		out, err = job.RunLive(ctx, w.observe, w.watchUnlessStopped)
+		out, err = job.RunLive(ctx, trial.Options{System: o.System}, w.observe, w.watchUnlessStopped)
 		w.Found.Destinations, w.Found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
 		w.Found.MayManageTables, w.Found.callsInRequest = w.traffic.mayManageTables.Load(), w.callsInRequest()
 		w.Found.HasRelayFinished = hasRelayFinished(out.History)

@@ -17,7 +17,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
 	"github.com/outboxtest/outboxtest/internal/trial"
-	"github.com/outboxtest/outboxtest/internal/trial/workload"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -30,15 +29,11 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	}
 	broker := s.Stacks[0].Broker
 	descriptor := broker.Descriptor()
-	shared := trial.Config{
-		UsualCommitStyle: &workload.UsualCommitStyle{}, Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}, ClockChoice: s.newClockChoice(target),
-		SharedSchema: s.watchedSchema.forTarget(target).result,
+	if s.jobOn(s.Stacks[0]) == nil {
+		s.shareAnew(target)
 	}
-	var keptJobs []sweep.Job
-	if s.hasJobsFor(target) {
-		shared, keptJobs = s.lastRun.shared, s.lastRun.jobs
-	}
-	s.watchedSchema, s.lastRun = watchedSchema{}, lastRun{shared: shared} // the migrations may change before the next run
+	shared, routes := s.shared, s.Next.Routes
+	s.Next, s.hasRun = Handover{}, true
 	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), BaseJobCount: s.Options.JobCount, HasCapacity: s.tryReserveCapacity, Log: o.Log}
 	pool.Starts, pool.HasFixedSize = shared.StartMonitor.Status, !s.Options.CanAddJobs
 	pool.BootCost, pool.IdleTime = shared.StartMonitor.BootCost, s.idleTime
@@ -57,9 +52,10 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	servers.Broker, servers.CannotSilence = descriptor.Kind, wire.CheckSilence() != nil
 	servers.Clock = shared.ClockChoice
 	r := sweep.New(target, o, servers, pool, start)
+	r.RouteSource = routes
 	return r, r.CreateJobs(ctx, func(ctx context.Context, i int) (sweep.Job, error) {
-		if keptJobs != nil {
-			return keptJobs[i], nil
+		if kept := s.jobOn(s.Stacks[i]); kept != nil {
+			return kept, nil
 		}
 		return s.newJob(ctx, target, s.Stacks[i], shared)
 	})
@@ -67,35 +63,40 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 
 // NewJob returns one job for the target, on the session's first servers. The target must already be built.
 func (s *Session) NewJob(ctx context.Context, target targets.Target) (*trial.Job, error) {
+	s.Next.KeepsJobs = false
 	if err := s.EnsureServersFor(ctx, target); err != nil {
 		return nil, err
 	}
-	s.watchedSchema = s.watchedSchema.forTarget(target)
-	job, err := s.newJob(ctx, target, s.Stacks[0], trial.Config{SharedSchema: s.watchedSchema.result, ClockChoice: s.newClockChoice(target)})
+	s.shareAnew(target)
+	job, err := s.newJob(ctx, target, s.Stacks[0], s.shared)
 	if err != nil {
-		s.watchedSchema = watchedSchema{}
+		s.schema = watchedSchema{}
 	}
 	return job, err
 }
 
 // newJob creates a job on the stack. The parameter shared holds what the jobs of a run learn together.
 func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.Stack, shared trial.Config) (*trial.Job, error) {
-	number := strings.TrimPrefix(filepath.Base(st.Dir()), "job-")
-	job, err := trial.NewJob(ctx, trial.Config{
-		Target: target, Stack: st, Guard: s.Guard, SelfCommand: s.RoleCommand, LogsDir: s.Dir + "/logs-" + number, ConfigFilesDir: s.Dir + "/files-" + number,
-		Ports: s.ports, UsualCommitStyle: shared.UsualCommitStyle, Login: shared.Login, StartMonitor: shared.StartMonitor, PoolerObstacles: shared.PoolerObstacles, ClockChoice: shared.ClockChoice,
-		SharedSchema: shared.SharedSchema, ClassArchives: s.classArchives, Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
-		CannotConnect: symptom.CannotConnect, Log: s.Options.Stack.Log, Warn: s.Warn,
-	})
+	job, err := trial.NewJob(ctx, s.configOfJob(target, st, shared))
 	if err == nil {
 		s.jobByStack.Store(st, job)
 	}
 	return job, err
 }
 
-// endSystems ends what a run has left standing because it never came to its end. No trial may be running.
-func (s *Session) endSystems() (err error) {
-	for _, st := range s.Stacks {
+func (s *Session) configOfJob(target targets.Target, st *stack.Stack, shared trial.Config) trial.Config {
+	number := strings.TrimPrefix(filepath.Base(st.Dir()), "job-")
+	return trial.Config{
+		Target: target, Stack: st, Guard: s.Guard, SelfCommand: s.RoleCommand, LogsDir: s.Dir + "/logs-" + number, ConfigFilesDir: s.Dir + "/files-" + number,
+		Ports: s.ports, UsualCommitStyle: shared.UsualCommitStyle, Login: shared.Login, StartMonitor: shared.StartMonitor, PoolerObstacles: shared.PoolerObstacles, ClockChoice: shared.ClockChoice,
+		SharedSchema: shared.SharedSchema, ClassArchives: s.classArchives, Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
+		CannotConnect: symptom.CannotConnect, Log: s.Options.Stack.Log, Warn: s.Warn,
+	}
+}
+
+// endSystems ends what the stacks' jobs have left standing, and forgets those jobs. No trial may be running.
+func (s *Session) endSystems(stacks []*stack.Stack) (err error) {
+	for _, st := range stacks {
 		if job, exists := s.jobByStack.LoadAndDelete(st); exists {
 			err = errors.Join(err, job.(*trial.Job).EndSystem())
 		}
@@ -159,11 +160,12 @@ func (s *Session) CheckRefusals(target targets.Target, list []faults.Fault) erro
 // EnsureServersFor gives each job the kinds of server and the settings that the target needs. A running
 // server that fits is reused.
 func (s *Session) EnsureServersFor(ctx context.Context, target targets.Target) error {
-	if s.hasJobsFor(target) {
-		return nil
+	if s.hasRun && !s.Next.KeepsJobs { // the migrations may have changed since
+		s.schema = watchedSchema{}
 	}
-	s.lastRun = lastRun{}
-	if err := s.endSystems(); err != nil {
+	s.hasRun = false
+	stacks := s.continueJobs(ctx, target)
+	if err := s.endSystems(stacks); err != nil || len(stacks) == 0 {
 		return err
 	}
 	kind := s.brokerKindFor(target)
@@ -189,7 +191,7 @@ func (s *Session) EnsureServersFor(ctx context.Context, target targets.Target) e
 			return sweep.InputErrorf("%s of %s: %v", key, target.Name, err)
 		}
 	}
-	return parallel.All(len(s.Stacks), func(i int) error { return fitStack(ctx, s.Stacks[i], target, kind) })
+	return parallel.All(len(stacks), func(i int) error { return fitStack(ctx, stacks[i], target, kind) })
 }
 
 // fitStack replaces those of a job's servers that do not fit the target.

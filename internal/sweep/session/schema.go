@@ -27,10 +27,3 @@ func (w watchedSchema) forTarget(t targets.Target) watchedSchema {
 	}
 	return watchedSchema{string(inputs), &trial.SharedSchema{}}
 }
-
-// UseSchemaByApp lets the target's next run begin from the tables that its app has created while it was watched. They may be nil.
-func (s *Session) UseSchemaByApp(t targets.Target, created *trial.SharedSchema) {
-	if created != nil && t.Schema.ByApp {
-		s.watchedSchema = watchedSchema{s.watchedSchema.forTarget(t).inputs, created}
-	}
-}

@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/clock"
-	"github.com/outboxtest/outboxtest/internal/sweep"
 
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/host/jvm"
@@ -91,6 +90,8 @@ type Session struct {
 	Warn func(text string)
 	// WarnsOfRealClock also gives Warn the reason why idle time is not skipped, as soon as that is known.
 	WarnsOfRealClock bool
+	// Next is used up by the next run.
+	Next Handover
 
 	// startStack starts the database server and the broker for one more job. If brokerKind is empty, the
 	// session's options choose the kind of broker.
@@ -104,12 +105,11 @@ type Session struct {
 	containers          *trial.Containers
 	serverImages        *serverImages
 	builds              *buildCache
-	pass                *sharedPass // nil unless the runs share one
-	jobByStack          *sync.Map   // the latest *trial.Job on each *stack.Stack
-	lastRun             lastRun
-	watchedRoutes       *sweep.Routes
-	secrets             *secret.Set // nil unless the runs share them
-	watchedSchema       watchedSchema
+	jobByStack          *sync.Map    // the latest *trial.Job on each *stack.Stack
+	shared              trial.Config // what the latest jobs learn together
+	secrets             *secret.Set  // nil unless the runs share them
+	schema              watchedSchema
+	hasRun              bool // a run has used the schema
 	classArchives       *jvm.Cache
 	sharesParentServers bool   // true for a result of Split, whose servers belong to the original session
 	clockDir            string // holds the library of the clock that skips
@@ -226,7 +226,7 @@ func (s *Session) Close() error {
 	}
 	s.classArchives.Close()
 	stacks := slices.Concat(s.Stacks, s.spares.stacks)
-	errs := []error{s.endSystems(), parallel.All(len(stacks), func(i int) error { return stacks[i].Close() }), s.serverImages.close(), s.containers.Close(), s.Engine.close()}
+	errs := []error{s.endSystems(s.Stacks), parallel.All(len(stacks), func(i int) error { return stacks[i].Close() }), s.serverImages.close(), s.containers.Close(), s.Engine.close()}
 	s.Stacks, s.spares.stacks = nil, nil
 	if s.Guard != nil {
 		errs = append(errs, s.Guard.Close())

@@ -150,6 +150,7 @@ func (s *isolation) addDestination(board *wire.Board, link faults.Link, d *Desti
 	addr := isolate.DestinationAddr(len(s.destinations))
 	entrance, err := board.NewEntrance(link, addr, d.alone.Stack.Broker.Addr(), d.alone.brokerCodec())
 	replaceLogin := d.login(addr)
+	s.furtherEntrances[d.Server] = entrance
 	s.destinations = append(s.destinations, isolate.Destination{
 		Name: string(d.Server), Protocol: isolate.Protocol(d.Kind()), UsualAddr: d.usualAddr,
 		HandOver: func(client net.Conn, firstBytes []byte) { entrance.Admit(client, firstBytes, replaceLogin) },

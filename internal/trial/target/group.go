@@ -19,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/database/pgbouncer"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -78,7 +79,8 @@ type Group struct {
 	lines               []switchboardLine
 	receivers           receiver.Balancer
 	appForwarders       forwarders
-	instances           []*Instance // in the order in which they start
+	instances           atomic.Pointer[[]*Instance] // in the order in which they start
+	logsDir             string
 	watcherGoroutines   sync.WaitGroup
 	late                lateServers
 }
@@ -110,25 +112,37 @@ func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 // services, but no instance.
 func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, countByRole map[string]int, db database.Database, stream broker.Stream, logsDir string) (err error) {
 	g.requests.manifestDir, g.requests.setupSteps, g.Database = l.Target.Dir, l.Target.Setup, l.Stack.Database.Descriptor()
-	g.filesDir = filepath.Join(l.ConfigFilesDir, filepath.Base(logsDir))
+	g.filesDir, g.logsDir = filepath.Join(l.ConfigFilesDir, filepath.Base(logsDir)), logsDir
+	g.late.target, g.late.broker = l.Target, &Destination{Server: faults.Broker, Stream: stream, alone: &Launcher{Target: l.Target, Stack: &stack.Stack{Broker: l.Stack.Broker}}}
 	if err := l.StartServices(g, logsDir); err != nil {
 		return err
 	}
+	g.services = cmp.Or(g.services, &sideServices{}) // it may get late ones
 	if g.Pooler, err = l.startPooler(g.ctx, s, db, logsDir); err != nil {
 		return err
 	}
+	if err := l.addMissingInstances(g, s, countByRole, db, stream); err != nil {
+		return err
+	}
+	g.connectDestination(stream)
+	l.connectMocks(g.services, stream, g.OnMockRejection)
+	return nil
+}
+
+func (l *Launcher) addMissingInstances(g *Group, s scenario.Scenario, countByRole map[string]int, db database.Database, stream broker.Stream) error {
 	for _, role := range slices.Concat([]faults.Role{faults.App}, manifest.Programs(l.Target.Manifest, faults.Consumer), []faults.Role{faults.Relay}) {
 		for i := range countByRole[string(role)] {
+			if g.HasRoomFor(map[string]int{string(role): i + 1}) {
+				continue
+			}
 			in := &Instance{ID: role.Instance(i), IsPooled: slices.Contains(l.PooledRoles(s), role)}
 			in.hasGuest = manifest.ConsumerIn(l.Target.Manifest, string(role)).Key != ""
 			g.Add(in) // add it now, so that Release can free its container and its port after an error
-			if err := l.connectInstance(in, db, stream, logsDir); err != nil {
+			if err := l.connectInstance(in, db, stream, g.logsDir); err != nil {
 				return err
 			}
 		}
 	}
-	g.connectDestination(stream)
-	l.connectMocks(g.services, stream, g.OnMockRejection)
 	return nil
 }
 
@@ -163,12 +177,20 @@ func (l *Launcher) connectInstance(in *Instance, db database.Database, stream br
 // Add adds an instance that has not been started.
 func (g *Group) Add(in *Instance) {
 	in.group, in.readySignal = g, make(chan struct{})
-	g.instances = append(g.instances, in)
+	g.instances.Store(new(append(slices.Clip(g.withSpares()), in)))
+}
+
+// withSpares returns a list that must not be changed.
+func (g *Group) withSpares() []*Instance {
+	if list := g.instances.Load(); list != nil {
+		return *list
+	}
+	return nil
 }
 
 // All returns the instances that the trial uses, in the order in which they start.
 func (g *Group) All() []*Instance {
-	return slices.DeleteFunc(slices.Clone(g.instances), func(in *Instance) bool { return in.isSpare.Load() })
+	return slices.DeleteFunc(slices.Clone(g.withSpares()), func(in *Instance) bool { return in.isSpare.Load() })
 }
 
 // WithRole returns the instances that have one of the roles, in the order in which they start.
@@ -183,8 +205,10 @@ func (g *Group) AnyInstanceMatches(role faults.Role, condition func(*Instance) b
 
 // Get returns the instance with the ID, or nil.
 func (g *Group) Get(id faults.Instance) *Instance {
-	if i := slices.IndexFunc(g.instances, func(in *Instance) bool { return in.ID == id && !in.isSpare.Load() }); i >= 0 {
-		return g.instances[i]
+	for _, in := range g.withSpares() {
+		if in.ID == id && !in.isSpare.Load() {
+			return in
+		}
 	}
 	return nil
 }
@@ -258,11 +282,11 @@ func (g *Group) AwaitDisconnected(dead []*Instance) error {
 // Stop kills all instances, closes the proxies and the pooler, and waits for the goroutines that watch the instances.
 func (g *Group) Stop() (err error) {
 	g.Board.Resume()
-	for _, in := range g.instances {
+	for _, in := range g.withSpares() {
 		err = errors.Join(err, in.Kill())
 	}
 	if err == nil && !g.HasFaults.Load() {
-		err = g.AwaitDisconnected(g.instances)
+		err = g.AwaitDisconnected(g.withSpares())
 	}
 	g.switchboard.Disconnect()
 	err = errors.Join(err, g.Board.Close())
@@ -279,7 +303,7 @@ func (g *Group) Release() error {
 	var errs []error
 	var containers []*container
 	g.appForwarders.close()
-	for _, in := range g.instances {
+	for _, in := range g.withSpares() {
 		errs = append(errs, in.releasePort(), in.isolation.close())
 		if in.container != nil {
 			containers = append(containers, in.container)
@@ -297,10 +321,10 @@ func (g *Group) Release() error {
 
 // LocalPIDs returns the running processes of the target and its side services.
 func (g *Group) LocalPIDs() (own []int) {
-	for _, in := range g.instances {
+	for _, in := range g.withSpares() {
 		own = append(own, in.LocalPIDs()...)
 	}
-	for _, s := range g.allServices() {
+	for _, s := range g.services.services() {
 		if local, ok := s.process.(*proc.Process); ok && !s.isOneShot() {
 			own = append(own, local.Pid())
 		}

@@ -47,10 +47,12 @@ type isolation struct {
 	namespace     *isolate.Namespace                      // nil until open
 	dialed        dialedDatabases
 	destinations  []isolate.Destination
-	mysql         *login.MySQL           // nil unless the database speaks that protocol
-	ownRole       atomic.Pointer[string] // nil until a login has kept its user
-	image         *imageProcess          // nil for a program of this machine
-	services      *sideServices
+	// furtherEntrances has one for each of the destinations.
+	furtherEntrances map[faults.Server]wire.Entrance
+	mysql            *login.MySQL           // nil unless the database speaks that protocol
+	ownRole          atomic.Pointer[string] // nil until a login has kept its user
+	image            *imageProcess          // nil for a program of this machine
+	services         *sideServices
 }
 
 // checkIsolation returns an error if the manifest has isolate, and this machine or its database does not allow that.
@@ -74,7 +76,10 @@ func newIsolation(l *Launcher, in *Instance) *isolation {
 	if builtin, _ := l.builtinRole(in.ID); !l.Target.Isolate || builtin != "" || in.container != nil {
 		return nil
 	}
-	return &isolation{launcher: l, name: in.ID.String(), role: in.ID.Role, createsSchema: in.group == nil, isPooled: in.IsPooled, port: l.isolatedPort(in), image: in.image, entrances: map[faults.Server]wire.Entrance{}}
+	return &isolation{
+		launcher: l, name: in.ID.String(), role: in.ID.Role, createsSchema: in.group == nil, isPooled: in.IsPooled, port: l.isolatedPort(in), image: in.image,
+		entrances: map[faults.Server]wire.Entrance{}, furtherEntrances: map[faults.Server]wire.Entrance{},
+	}
 }
 
 // isolatedPort gives a container's default port only to a role that is expected to listen. Any other may call a service at that port.
@@ -274,7 +279,7 @@ func (l *Launcher) migrateInIsolation(ctx context.Context, a manifest.Addresses,
 
 // Attempts returns where the isolated instances have connected, or tried to. It also works after [Group.Release].
 func (g *Group) Attempts() (all []isolate.Attempt) {
-	for _, in := range g.instances {
+	for _, in := range g.withSpares() {
 		for _, a := range in.isolation.attempts() {
 			a.Role = in.ID.Role
 			all = append(all, a)
@@ -286,7 +291,7 @@ func (g *Group) Attempts() (all []isolate.Attempt) {
 // RefusedTLSByRole returns the addresses at which an isolated instance of each role has begun a TLS handshake in vain.
 func (g *Group) RefusedTLSByRole() map[faults.Role][]string {
 	addrsByRole := map[faults.Role][]string{}
-	for _, in := range g.instances {
+	for _, in := range g.withSpares() {
 		if addrs := isolate.RefusedTLSAddrs(in.isolation.attempts()); len(addrs) > 0 {
 			addrsByRole[faults.Role(in.isolation.role).Base()] = addrs
 		}
@@ -296,7 +301,7 @@ func (g *Group) RefusedTLSByRole() map[faults.Role][]string {
 
 // RefusedAddrsOf returns the addresses of possible destinations that an isolated instance of the role has dialed in vain.
 func (g *Group) RefusedAddrsOf(role faults.Role) (addrs []string) {
-	for _, in := range g.instances {
+	for _, in := range g.withSpares() {
 		for _, a := range in.isolation.attempts() {
 			if in.ID.Is(role) && isolate.MayMissDestination(a) {
 				addrs = append(addrs, a.Addr())
@@ -310,7 +315,7 @@ func (g *Group) RefusedAddrsOf(role faults.Role) (addrs []string) {
 
 // DescribeRefused returns a text for each isolated instance that has tried to reach something in vain.
 func (g *Group) DescribeRefused() (texts []string) {
-	for _, in := range g.instances {
+	for _, in := range g.withSpares() {
 		if s := in.isolation; s != nil {
 			if text := s.describeRefused(); text != "" {
 				texts = append(texts, text)

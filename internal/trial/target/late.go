@@ -22,19 +22,19 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// This file gives isolated processes a server or a port while they run. Their trial must not be judged.
+// This file gives isolated processes a server, a topic or a port while they run. Their trial must not be judged.
 
 // ErrNeedsRestart says that only new processes can get a change of the target.
 var ErrNeedsRestart = errors.New("the processes have to start again")
 
 // lateServers holds what [Launcher.AddServers] has added.
 type lateServers struct {
-	// target is nil before the first call.
-	target *targets.Target
+	// target is what the group has now, and broker its first destination.
+	target targets.Target
+	broker *Destination
 
 	mu           sync.Mutex
 	destinations []*Destination
-	services     []*sideServices
 }
 
 func (late *lateServers) withLock(change func()) {
@@ -48,9 +48,6 @@ func (late *lateServers) release(ctx context.Context) (err error) {
 	for _, d := range late.destinations {
 		err = errors.Join(err, d.Stream.Drop(ctx))
 	}
-	for _, s := range late.services {
-		err = errors.Join(err, s.stop())
-	}
 	return err
 }
 
@@ -60,21 +57,11 @@ func (g *Group) LateDestinations() (list []*Destination) {
 	return list
 }
 
-func (g *Group) allServices() []*sideService {
-	all := g.services.services()
-	g.late.withLock(func() {
-		for _, late := range g.late.services {
-			all = slices.Concat(all, late.list)
-		}
-	})
-	return all
-}
-
 // HasServices reports whether any side service runs.
-func (g *Group) HasServices() bool { return len(g.allServices()) > 0 }
+func (g *Group) HasServices() bool { return len(g.services.services()) > 0 }
 
 func (g *Group) isolated() []*Instance {
-	return slices.DeleteFunc(slices.Clone(g.instances), func(in *Instance) bool { return in.isolation == nil })
+	return slices.DeleteFunc(slices.Clone(g.withSpares()), func(in *Instance) bool { return in.isolation == nil })
 }
 
 // OnRefusal lets each connection that would be refused wait for supply, which may call [Launcher.AddServers].
@@ -103,21 +90,21 @@ func (g *Group) UseAppPort(port int) {
 	}
 }
 
-// AddServers starts the servers that next has beyond the last target, and leads the group's instances to them. It tells onBroker the
-// stream of a broker that replaces an unused one. Two calls must not overlap.
+// AddServers starts the servers that next has beyond the last target, and leads the group's instances to them. It tells onBroker each
+// stream that takes the place of the first one. Two calls must not overlap.
 func (l *Launcher) AddServers(ctx context.Context, g *Group, next targets.Target, onBroker func(broker.Stream)) error {
-	last := l.Target
-	if g.late.target != nil {
-		last = *g.late.target
-	}
+	last := g.late.target
 	if !l.canAddServers(g, last, next) {
 		return ErrNeedsRestart
 	}
-	g.late.target = &next
-	if next.Broker.Kind != last.Broker.Kind {
-		if err := l.replaceBroker(ctx, g, next, onBroker); err != nil {
-			return err
-		}
+	return l.addServers(ctx, g, next, onBroker)
+}
+
+func (l *Launcher) addServers(ctx context.Context, g *Group, next targets.Target, onBroker func(broker.Stream)) error {
+	last := g.late.target
+	g.late.target = next
+	if err := l.fitBroker(ctx, g, next, onBroker); err != nil {
+		return err
 	}
 	for _, name := range namesBeyond(next.Destinations, last.Destinations) {
 		if err := l.addLateDestination(ctx, g, next, name); err != nil {
@@ -168,20 +155,56 @@ func (late *lateServers) keep(ctx context.Context, d *Destination) (err error) {
 	return err
 }
 
-func (l *Launcher) replaceBroker(ctx context.Context, g *Group, next targets.Target, onBroker func(broker.Stream)) error {
-	reader, err := payload.NewEventReader(ctx, next.EventWithAbsolutePaths())
+// fitBroker starts a broker of another kind, or gives the present one the topics that it lacks.
+func (l *Launcher) fitBroker(ctx context.Context, g *Group, next targets.Target, onBroker func(broker.Stream)) (err error) {
+	last := g.late.broker
+	d := &Destination{Server: faults.Broker, alone: &Launcher{Target: next, Stack: &stack.Stack{Broker: last.alone.Stack.Broker}}}
+	isSameKind := next.Broker.Kind == last.alone.Target.Broker.Kind
+	if isSameKind && reflect.DeepEqual(d.layoutOnServer(), last.layoutOnServer()) {
+		return nil
+	}
+	if d.EventReader, err = payload.NewEventReader(ctx, next.EventWithAbsolutePaths()); err != nil {
+		return err
+	}
+	if isSameKind {
+		err = g.late.extend(ctx, d)
+	} else if d.alone.Stack.Broker, err = l.Stack.StartNextBroker(ctx, brokers.Kind(next.Broker.Kind)); err == nil {
+		err = g.late.keep(g.ctx, d)
+	}
 	if err != nil {
 		return err
 	}
-	running, err := l.Stack.StartNextBroker(ctx, brokers.Kind(next.Broker.Kind))
-	if err != nil {
-		return err
+	g.late.broker = d
+	if onBroker(d.Stream); !isSameKind {
+		g.leadToBroker(d)
 	}
-	d := &Destination{Server: faults.Broker, EventReader: reader, alone: &Launcher{Target: next, Stack: &stack.Stack{Broker: running}}}
-	if err := g.late.keep(ctx, d); err != nil {
-		return err
+	return nil
+}
+
+// layoutOnServer leaves out the queues, unless the server has such.
+func (d *Destination) layoutOnServer() broker.Layout {
+	layout := d.alone.BrokerLayout()
+	if !brokers.Of(d.Kind()).HasExchanges {
+		layout.Queues, layout.BuiltinConsumerQueue = nil, ""
 	}
-	onBroker(d.Stream)
+	return layout
+}
+
+// extend gives the destination the successor of the broker's stream.
+func (late *lateServers) extend(ctx context.Context, d *Destination) (err error) {
+	last, canExtend := late.broker.Stream.(broker.Extender)
+	if !canExtend {
+		return ErrNeedsRestart
+	}
+	if d.Stream, err = last.Extend(ctx, d.alone.BrokerLayout()); err == nil {
+		late.withLock(func() { late.destinations = append(slices.Clip(late.destinations), d) })
+	}
+	return err
+}
+
+// leadToBroker holds for the later connections.
+func (g *Group) leadToBroker(d *Destination) {
+	running := d.alone.Stack.Broker
 	for _, in := range g.isolated() {
 		entrance, replaceLogin := in.isolation.entrances[faults.Broker], d.login(isolate.BrokerAddr)
 		entrance.Replace(running.Addr(), d.alone.brokerCodec())
@@ -196,7 +219,6 @@ func (l *Launcher) replaceBroker(ctx context.Context, g *Group, next targets.Tar
 			}
 		})
 	}
-	return nil
 }
 
 // login returns what replaces the login of a client that reaches the destination at addr. It may be nil.
@@ -210,7 +232,7 @@ func (l *Launcher) addLateDestination(ctx context.Context, g *Group, next target
 	if err != nil {
 		return err
 	}
-	if err := g.late.keep(ctx, d); err != nil {
+	if err := g.late.keep(g.ctx, d); err != nil {
 		return err
 	}
 	for _, in := range g.isolated() {
@@ -226,11 +248,12 @@ func (l *Launcher) addLateService(g *Group, next targets.Target, name string) er
 	alone := *l
 	alone.Target.Services = map[string]targets.Service{name: next.Services[name]}
 	alone.ConfigFilesDir = filepath.Join(g.filesDir, name)
-	started, err := alone.startServices(g.ctx, filepath.Dir(g.instances[0].Spec.LogPath), g.OnServiceExit)
+	started, err := alone.startServices(g.ctx, g.logsDir, g.OnServiceExit)
 	if err != nil {
 		return errors.Join(err, started.stop())
 	}
-	g.late.withLock(func() { g.late.services = append(g.late.services, started) })
+	g.services.startedByName.Store(name, started.list[0])
+	g.services.late.Store(new(append(slices.Clip(g.services.lateOnes()), started)))
 	for _, in := range g.isolated() {
 		in.isolation.namespace.ChangeRoutes(func(r *isolate.Routes) {
 			r.Services = append(slices.Clip(r.Services), started.routeTo(name, next.Services[name], started.list[0].addr))

@@ -13,7 +13,7 @@ var queueCommandPattern = lazyregexp.New(`(?m)^cmdstat_(xadd|lpush|rpush):`)
 
 // ServicesWithQueues names each Redis among the side services in which something has been added to a list or a stream.
 func (g *Group) ServicesWithQueues(ctx context.Context) (names []string) {
-	for _, s := range g.allServices() {
+	for _, s := range g.services.services() {
 		if s.isRedis() && hasQueue(ctx, s.addr) {
 			names = append(names, s.name)
 		}

@@ -30,7 +30,7 @@ func (l *Launcher) UsesEngine() bool {
 // HasRoomFor reports whether the group has so many instances of each role.
 func (g *Group) HasRoomFor(countByRole map[string]int) bool {
 	for role, n := range countByRole {
-		if n > 0 && !slices.ContainsFunc(g.instances, func(in *Instance) bool { return in.ID == faults.Role(role).Instance(n-1) }) {
+		if n > 0 && !slices.ContainsFunc(g.withSpares(), func(in *Instance) bool { return in.ID == faults.Role(role).Instance(n-1) }) {
 			return false
 		}
 	}
@@ -40,7 +40,7 @@ func (g *Group) HasRoomFor(countByRole map[string]int) bool {
 // UseOnly hides all instances but so many of each role. It kills the hidden ones, and those that have to start anew.
 func (g *Group) UseOnly(countByRole map[string]int, mustStartAnew func(faults.Instance) bool) (err error) {
 	var killed []*Instance
-	for _, in := range g.instances {
+	for _, in := range g.withSpares() {
 		isSpare := in.ID.Index >= countByRole[in.ID.Role]
 		if in.isSpare.Store(isSpare); isSpare || mustStartAnew(in.ID) {
 			err, killed = errors.Join(err, in.Kill()), append(killed, in)

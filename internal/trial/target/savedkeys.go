@@ -48,7 +48,7 @@ return found`
 
 // ownRedisServers leaves out a server that may be somebody else's, or that wants a password. The names are the same in each job.
 func (l *Launcher) ownRedisServers(ctx context.Context, g *Group) (list []redisServer) {
-	for _, s := range g.allServices() {
+	for _, s := range g.services.services() {
 		if s.isRedis() && s.isRedisItself(ctx) {
 			list = append(list, redisServer{name: manifest.ServiceKey(s.name), addr: s.addr, databaseCount: math.MaxInt32})
 		}

@@ -29,6 +29,8 @@ type sideServices struct {
 	isStopping atomic.Bool
 	// startedByName has each *sideService that has an address. The namespaces read it while further services start.
 	startedByName sync.Map
+	// late has those of [Launcher.AddServers].
+	late atomic.Pointer[[]*sideServices]
 }
 
 // sideService is one side service. It uses an [Instance] for its port, files, container and readiness check, but belongs
@@ -216,7 +218,18 @@ func (all *sideServices) services() []*sideService {
 	if all == nil {
 		return nil
 	}
-	return all.list
+	list := all.list
+	for _, late := range all.lateOnes() {
+		list = slices.Concat(list, late.list)
+	}
+	return list
+}
+
+func (all *sideServices) lateOnes() []*sideServices {
+	if late := all.late.Load(); late != nil {
+		return *late
+	}
+	return nil
 }
 
 // addressesFor returns the addresses of the services for a process in the container c, or on this machine if c is nil.
@@ -242,6 +255,9 @@ func (all *sideServices) stop() (err error) {
 		return nil
 	}
 	all.isStopping.Store(true)
+	for _, late := range all.lateOnes() {
+		err = errors.Join(err, late.stop())
+	}
 	var containers []*container
 	for _, s := range all.list {
 		if s.process != nil {

@@ -160,9 +160,9 @@ func (g *Group) UseSetupValues(saved map[string]string) {
 // ShutDown asks all instances to stop, as a deployment does, so that they can give up their leases. It kills those that
 // take too long.
 func (g *Group) ShutDown(ctx context.Context) error {
-	errs := make([]error, len(g.instances))
+	errs := make([]error, len(g.withSpares()))
 	var stopping sync.WaitGroup
-	for i, in := range g.instances {
+	for i, in := range g.withSpares() {
 		if p, exitRecorded := in.Process(true); p != nil {
 			stopping.Go(func() {
 				if errs[i] = errors.Join(terminate(ctx, p), p.Kill()); errs[i] == nil { // the kill ends its children

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // SlowSchemaTime is the time from which a schema step takes longer than a dump of its result.
@@ -76,4 +78,15 @@ func (l *Launcher) DumpAsSchema(ctx context.Context, name string) (_ *SharedSche
 		shared.dump, err = l.Stack.Database.Dump(ctx, name, filepath.Join(l.ConfigFilesDir, name+".sql"))
 	})
 	return shared, err
+}
+
+// UseAsTemplate makes the result of [Launcher.DumpAsSchema] the template of the later boots. A running trial keeps its database.
+func (l *Launcher) UseAsTemplate(ctx context.Context, created *SharedSchema) error {
+	hasOwnDatabase := func(c manifest.ConsumerProgram) bool { return c.Database != nil }
+	if created == nil || created.dump == nil || slices.ContainsFunc(manifest.ConsumersOf(l.Target.Manifest), hasOwnDatabase) {
+		return ErrNeedsRestart
+	}
+	return l.Stack.Database.SetTemplate(ctx, func(ctx context.Context, session database.Session) error {
+		return l.Stack.Database.Restore(ctx, session.DatabaseName(), created.dump)
+	})
 }

@@ -43,7 +43,7 @@ func (g *Group) ObserveSubscriptions(o wire.Observation) {
 // HasSubscribed reports whether the broker keeps new messages for the instance. A member of a Kafka group fixes its position
 // only just before it fetches, and one without a partition never fetches. Another replica's fetch counts for it.
 func (in *Instance) HasSubscribed() bool {
-	return in.subscription.isOpen.Load() || in.subscription.hasJoinedGroup.Load() && slices.ContainsFunc(in.group.instances, func(other *Instance) bool {
+	return in.subscription.isOpen.Load() || in.subscription.hasJoinedGroup.Load() && slices.ContainsFunc(in.group.withSpares(), func(other *Instance) bool {
 		return other.ID.Role == in.ID.Role && other.subscription.isOpen.Load()
 	})
 }

@@ -122,6 +122,12 @@ type PublishObserver interface {
 	ObservePublish(m Message, inTransaction bool) (resolve func(accepted bool))
 }
 
+// Extender is a [Stream] that can get further topics while its clients stay connected.
+type Extender interface {
+	// Extend returns the stream for a layout that has at least the present topics. Dropping either stream drops both.
+	Extend(ctx context.Context, l Layout) (Stream, error)
+}
+
 // Inventoried is a [Stream] that can tell what it loses in a restart of the broker, and by which setting.
 type Inventoried interface {
 	// TakeInventory is called just before the broker ends, while the proxies hold back the clients' requests.

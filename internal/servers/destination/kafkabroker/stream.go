@@ -3,6 +3,7 @@ package kafkabroker
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -78,6 +79,25 @@ func (s *Stream) create(ctx context.Context) error {
 		return err
 	}
 	return createTopics(ctx, admin, s.Literals()...)
+}
+
+// Extend implements [broker.Extender].
+func (s *Stream) Extend(ctx context.Context, l broker.Layout) (broker.Stream, error) {
+	if !s.broker.IsManaged() || len(l.Topics) == 0 {
+		return nil, errors.New("only a broker that the harness has started can get further topics")
+	}
+	next := &Stream{broker: s.broker, Names: l.Topics, hasTopicsFromLayout: true, preexistingTopicIDs: s.preexistingTopicIDs, cancelCleanup: s.cancelCleanup, ledger: newLedger()}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	admin := s.broker.adminClient()
+	existing, err := admin.ListTopics(ctx)
+	if err == nil {
+		err = createTopics(ctx, admin, slices.DeleteFunc(next.Literals(), existing.Has)...)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("make the topics %s: %w", strings.Join(next.Names, ", "), err)
+	}
+	return next, nil
 }
 
 // currentTopics returns the existing topics that belong to the stream.
