@@ -31,7 +31,8 @@ type Observed struct {
 	// BusyTime is the part of all pauses in which the service was at work.
 	BusyTime time.Duration
 
-	deliveryHolds []*wire.MessageHold
+	deliveryHolds  []*wire.MessageHold
+	forgottenCount int
 	// stuckCountByConsumer counts the messages that a consumer has left unacknowledged through several deliveries.
 	stuckCountByConsumer map[string]int
 
@@ -93,7 +94,7 @@ func (o *Observed) messageOf(seen wire.Observation) route.Message {
 // Activity returns what the service has done since a time. Finding the authors of the commits takes a pass over the history.
 func (o *Observed) Activity(ctx context.Context, since time.Duration, withAuthors bool) (route.Activity, error) {
 	commits, err := o.trial.commitLog.RawCommits(ctx, withAuthors)
-	a := route.Activity{Commits: lists.Keep(commits, func(c route.Commit) bool { return c.At >= since }), CallsByProgram: map[faults.Role][]footprint.Call{}}
+	a := route.Activity{Commits: lists.Keep(commits[min(o.forgottenCount, len(commits)):], func(c route.Commit) bool { return c.At >= since }), CallsByProgram: map[faults.Role][]footprint.Call{}}
 	for _, program := range manifest.Programs(o.trial.launcher.Target.Manifest, faults.Consumer) {
 		a.CallsByProgram[program] = slices.DeleteFunc(o.CallsOf(program), func(c footprint.Call) bool { return c.At < since })
 	}
@@ -102,6 +103,16 @@ func (o *Observed) Activity(ctx context.Context, since time.Duration, withAuthor
 	isNew := func(m route.Message) bool { return m.At >= since }
 	a.Sent, a.Delivered = lists.Keep(o.sent, isNew), lists.Keep(o.delivered, isNew)
 	return a, err
+}
+
+// ForgetCommits keeps those so far out of each later [Observed.Activity].
+func (o *Observed) ForgetCommits(ctx context.Context) error {
+	if err := o.DB.FlushCommits(ctx); err != nil {
+		return err
+	}
+	commits, err := o.trial.commitLog.RawCommits(ctx, false)
+	o.forgottenCount = len(commits)
+	return err
 }
 
 // WatchPolls notes when the service asks its servers for something, until end is called. The result is [route.Pass.Polls].

@@ -3,6 +3,7 @@ package trial
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/route"
@@ -116,10 +117,15 @@ type Observer func(context.Context, *Observed) error
 func (j *Job) ObserveRequestsWith(ctx context.Context, options Options, use Observer) error {
 	_, err := j.withTarget(manifest.WithoutOrders(j.launcher.Target), func(j *Job) (Outcome, error) {
 		o := &Observed{}
+		begin := time.Now()
 		return j.RunLive(ctx, options, o.Observe, func(ctx context.Context, l *Live) error {
 			if err := o.start(ctx, l); err != nil {
 				return err
 			}
+			defer func() {
+				starts := len(l.Instances.All()) - len(l.trial.inherited)
+				j.launcher.Log.Debug("requests watched", "real", time.Since(begin).Round(time.Millisecond), "standing", l.IsInStandingSystem(), "starts", starts)
+			}()
 			return use(ctx, o)
 		})
 	})

@@ -57,3 +57,31 @@ func TestACallThatSkipsAnEarlyChangeHasNotBegunAsLearned(t *testing.T) {
 		}
 	}
 }
+
+func TestAStepThatNoRepeatExplainsIsMissed(t *testing.T) {
+	pass := overlappingPass()
+	b, order := LearnBackground(pass), pass.Requests[0]
+	whole := Activity{Commits: []Commit{pass.Commits[0], pass.Commits[2]}, Sent: pass.Sent}
+	silent := Activity{Commits: whole.Commits}
+	for _, c := range []struct {
+		want   string
+		repeat Repeat
+	}{
+		{"", Repeat{Activity: whole, MayBeRemembered: true}},
+		{"order.placed", Repeat{Activity: silent, MayBeRemembered: true}},
+		{"", Repeat{Activity: silent}},
+	} {
+		c.repeat.Of, c.repeat.Call = order, order.Call
+		if got := b.MissedStep(pass, []Repeat{c.repeat}); got != c.want {
+			t.Errorf("with %d messages, the missed step is %q, want %q", len(c.repeat.Sent), got, c.want)
+		}
+	}
+	user := pass.Requests[1]
+	byOther := []Repeat{
+		{Of: order, Call: order.Call, Activity: silent, MayBeRemembered: true},
+		{Of: user, Call: user.Call, Activity: Activity{Commits: pass.Commits[1:2], Sent: pass.Sent}, MayBeRemembered: true},
+	}
+	if got := b.MissedStep(pass, byOther); got != "" {
+		t.Errorf("%s is missed, although the values of the pass have only named the wrong request", got)
+	}
+}

@@ -74,8 +74,11 @@ func IsToStore(a Attempt) bool {
 }
 
 // IsTelemetry goes by the ports of OpenTelemetry, Datadog, Zipkin and Jaeger. Their exporters often connect before a broker's client does.
+// It also knows the hosts to which common libraries report their own use.
 func IsTelemetry(a Attempt) bool {
-	return slices.Contains([]int{4317, 4318, 8126, 9411, 14268}, a.Port)
+	isOfMaker := func(domain string) bool { return strings.HasSuffix("."+a.Host, "."+domain) }
+	makers := []string{"liquibase.com", "checkpoint.prisma.io", "telemetry.nextjs.org", "terracotta.org"}
+	return slices.Contains([]int{4317, 4318, 8126, 9411, 14268}, a.Port) || slices.ContainsFunc(makers, isOfMaker)
 }
 
 // MayMissDestination reports whether the connection has led nowhere, and may have been meant for events.

@@ -17,6 +17,9 @@ import (
 
 // supplyWhileWaiting gets each connection that would be refused. What the running processes cannot get ends this start.
 func (o *offer) supplyWhileWaiting(ctx context.Context, a isolate.Attempt) {
+	if o.isCallToApp(ctx, a) {
+		return
+	}
 	r := o.recorder
 	r.drafting.Lock()
 	defer r.drafting.Unlock()

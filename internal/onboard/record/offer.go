@@ -35,6 +35,8 @@ type offer struct {
 	app      *target.Instance
 	end      context.CancelCauseFunc
 	player   Player // nil for a list
+	// appStarted is closed when the app is ready, and its port is known.
+	appStarted chan struct{}
 	// isSupplyOver needs [Recorder.drafting].
 	isSupplyOver bool
 	// reading guards the connection to the database.
@@ -55,7 +57,7 @@ const maxShownRequests = 100
 // offerToOwner lets the recorder's clients use the service.
 func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 	ctx, end := context.WithCancelCause(ctx)
-	o := &offer{Watcher: w, recorder: r, seen: r.last.seen, app: w.Live.Instances.Get(faults.App.Instance(0)), end: end}
+	o := &offer{Watcher: w, recorder: r, seen: r.last.seen, app: w.Live.Instances.Get(faults.App.Instance(0)), end: end, appStarted: make(chan struct{})}
 	r.last.observed.Attach(w.Live)
 	w.Live.Instances.OnRefusal(o.supplyWhileWaiting)
 	var waiting sync.WaitGroup
@@ -101,33 +103,6 @@ func (o *offer) noteProcesses() {
 			p.listeningPorts, p.hasFinished = append(p.listeningPorts, ports...), hasFinished
 		})
 	}
-}
-
-func (o *offer) startAll(ctx context.Context) error {
-	r := o.recorder
-	startOthers := func(ctx context.Context) error {
-		if o.Found.HasCreatedTables && o.KeepsSchema && len(o.Target.Schema.Run) == 0 { // the draft will say by app
-			if err := o.Live.TakeTablesAsSchema(ctx); err != nil {
-				return err
-			}
-		}
-		return o.startWorkers(ctx)
-	}
-	if err := o.StartRoles(ctx, startOthers); err != nil {
-		return err
-	}
-	o.noteProcesses()
-	o.seen.arePortsKnown.Store(true)
-	o.Live.BeginSchedule()
-	tables, err := o.ReadTables(ctx)
-	if err != nil {
-		return err
-	}
-	if r.last.lacksTables = len(tables) == 0 && !r.IsGiven(service.Schema.Key()); r.last.lacksTables {
-		return o.app.NewError(target.StageOrder, "has no tables", "")
-	}
-	o.ForgetMissingTable()
-	return o.Live.RememberStartups(ctx)
 }
 
 // playList takes the place of the clients.

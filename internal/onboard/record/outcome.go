@@ -87,7 +87,7 @@ func (r *Recorder) whyOutdated(attempts []isolate.Attempt) string {
 		return "the " + service.FlagName(attempts[i].Role) + " could not reach " + attempts[i].Addr() + " during the recording"
 	case m.CallsConsumer() && !r.last.callsConsumer:
 		return "the consumer got no calls during the recording"
-	case len(m.Setup) > 0:
+	case len(m.Setup) > 0 && !r.last.hasSetUpFirst:
 		return "the setup has to end before the processes of a trial start"
 	}
 	return ""

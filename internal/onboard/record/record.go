@@ -63,6 +63,8 @@ type Recorder struct {
 	// hasEnded means that no client sends any more. A later start only gets the recorded requests.
 	hasEnded       atomic.Bool
 	commandRepeats int
+	// startsAppFirst means that the other processes wait for the app.
+	startsAppFirst bool
 	untriedRelays  []hints.Proposal
 
 	// These fields hold the result of [Recorder.Record].
@@ -80,8 +82,8 @@ type offerEnd struct {
 	seen     *activity
 	observed *trial.Observed
 	// lostByRestart says what this start lacks of an earlier one, although it has got the same requests.
-	lostByRestart string
-	callsConsumer bool
+	lostByRestart                string
+	callsConsumer, hasSetUpFirst bool
 	// These need [Recorder.drafting]. whyRestart is what the draft has got, and the running processes could not. slowServer has let
 	// a connection wait.
 	whyRestart, slowServer string

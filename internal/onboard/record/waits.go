@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -17,7 +18,7 @@ import (
 
 // startWorkers waits until each process has subscribed, or seems to be no consumer.
 func (o *offer) startWorkers(ctx context.Context) error {
-	o.workersStartedAt = time.Now()
+	o.workersStartedAt = cmp.Or(o.workersStartedAt, time.Now())
 	if err := o.Live.Start(ctx, faults.Relay, faults.Consumer); err != nil {
 		return err
 	}

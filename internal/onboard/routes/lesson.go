@@ -102,18 +102,28 @@ func (l *lesson) hasLostFootprint() bool {
 	return l.isDurable && l.isSilent() && l.Background.FootprintOf(l.Calls[0], l.Activity) == ""
 }
 
-// tryLesson repeats the lesson on a boot if the standing processes may have kept it from showing all.
+// tryLesson repeats the lesson if the standing processes may have kept it from showing all: with a new app, or else on a boot.
 func (p *playback) tryLesson(ctx context.Context, job lessonJob, s sample) (*lesson, error) {
 	l, err := p.tryLessonOnce(ctx, job, p.newLesson(s, nil))
-	if err != nil || !l.isInStandingSystem || p.isLikePass(l) {
+	switch {
+	case err != nil || !l.isInStandingSystem:
 		return l, err
+	case l.whyFailed == "" && !job.needsNewApp && p.hasDoneLess(l): // a refusal may be due to the clock, which only a boot sets back
+		job.needsNewApp = true
+		return p.tryLesson(ctx, job, s)
+	case p.isLikePass(l):
+		return l, nil
 	}
 	return p.tryLessonOnce(ctx, job.onBoot(), p.newLesson(s, nil))
 }
 
+func (p *playback) hasDoneLess(l *lesson) bool {
+	return !l.HasAll(p.background.ChangesOf(l.Call, p.whole.Activity), l.Calls[0])
+}
+
 // isLikePass reports whether the request has done all that it did in the pass, and nothing of the earlier requests is mixed in.
 func (p *playback) isLikePass(l *lesson) bool {
-	if !l.hasWorked() || l.mayHaveExpired || !l.HasAll(p.background.ChangesOf(l.Call, p.whole.Activity), l.Calls[0]) {
+	if !l.hasWorked() || l.mayHaveExpired || p.hasDoneLess(l) {
 		return false
 	}
 	return p.background.BacklogAt(l.SentAt, p.whole.Activity, l.outbox).IsClearedBy(l.rest, l.Activity)

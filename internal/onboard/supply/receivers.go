@@ -31,7 +31,7 @@ func (sup *Supplier) needsReceiver(a isolate.Attempt, attempts []isolate.Attempt
 	case sup.isCallOfMock(a):
 		return true
 	case isHTTPS(a):
-		return !sup.Draft.Manifest.TLS
+		return !sup.Draft.Manifest.TLS && !isolate.IsTelemetry(a)
 	case a.LedTo != "", !mayBeFurtherDestination(a):
 		return false
 	case brokers.Kind(a.Protocol) == sup.Destination().Kind: // it would have led there, but for its TLS

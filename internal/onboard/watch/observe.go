@@ -371,7 +371,7 @@ func (w *Watcher) StartRoles(ctx context.Context, startOthers func(context.Conte
 	if err := w.passBacklog(ctx); err != nil {
 		return err
 	}
-	return w.runSetup(ctx)
+	return w.RunSetup(ctx)
 }
 
 // BuildAndObserve reports a failed build as a failed start.

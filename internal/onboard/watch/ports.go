@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -51,32 +52,34 @@ func (w *Watcher) noteOtherPort(err error) {
 // startApp takes another port, or gives up, if the app listens only on others, even if its log says that it is ready. A port for metrics or for
 // a debugger may open long before the right one, so a port that the user has named gets the whole time of the start.
 func (w *Watcher) startApp(ctx context.Context) error {
-	const looksAtOtherPort = 3
+	const interval, timeAtOtherPort = 2 * PollInterval, 2 * QuietTime
 	starting, giveUp := context.WithCancel(ctx)
 	var start sync.WaitGroup
 	defer start.Wait()
 	defer giveUp()
 	started, app := make(chan error, 1), w.Live.Instances.Get(faults.App.Instance(0))
 	start.Go(func() { started <- w.Live.Start(starting, faults.App) })
-	for looks, isReady := 0, false; ; {
+	for seenAt, isReady := (time.Time{}), false; ; {
 		select {
 		case err := <-started:
 			if isReady = true; err != nil {
 				return err
 			}
-		case <-time.After(QuietTime):
+		case <-time.After(interval):
 		}
 		port := w.otherPortOf(app)
-		if port != 0 {
-			looks++
+		isNew := port != 0 && seenAt.IsZero()
+		if isNew {
+			seenAt = time.Now()
 		}
+		mayOpenAnother := time.Since(seenAt) < timeAtOtherPort && (port != service.UsualPort || proc.IsAnyAtWork(app.LocalPIDs()))
 		switch {
 		case port == 0 && isReady, ctx.Err() != nil:
 			return ctx.Err()
 		case port == 0:
-		case looks == 1 && !w.IsPortGuessed:
+		case isNew && !w.IsPortGuessed:
 			w.OnProgress(fmt.Sprintf("the service listens on port %d, but not yet on %s; if that stays so, init takes %[1]d", port, app.Addresses.Port))
-		case looks < looksAtOtherPort, !w.IsPortGuessed && !isReady:
+		case mayOpenAnother, !w.IsPortGuessed && !isReady:
 		case w.TakePort != nil && w.TakePort(port):
 			w.Live.Instances.UseAppPort(port)
 			if w.Target.App.Port = port; isReady {

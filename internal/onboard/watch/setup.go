@@ -19,7 +19,8 @@ import (
 
 // runSetup runs the steps that come before the first order. For each value that a request needs, such as a login
 // token, it finds the earlier answer that has the value, and notes the rule that saves it.
-func (w *Watcher) runSetup(ctx context.Context) error {
+// RunSetup runs [Options.Setup].
+func (w *Watcher) RunSetup(ctx context.Context) error {
 	if len(w.Setup) == 0 {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 )
 
-// Extend implements [broker.Extender]. A stream with a generated name gives way to one that the layout names.
+// Extend implements [broker.Extender]. A stream with a generated name stays empty beside one that the layout names.
 func (s *Stream) Extend(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	if !s.broker.IsManaged() || s.isCreatedByTarget {
 		return nil, errors.New("only a stream that the harness has created on its own server can change")
@@ -30,9 +30,12 @@ func (s *Stream) Extend(ctx context.Context, l broker.Layout) (broker.Stream, er
 	}
 	if config.Subjects = next.subjects; l.ExistingStreamName == "" || l.ExistingStreamName == s.name {
 		_, err = js.UpdateStream(ctx, config)
-	} else if err = deleteStream(ctx, js, s.name); err == nil {
-		next.name, config.Name = l.ExistingStreamName, l.ExistingStreamName
-		_, err = js.CreateStream(ctx, config)
+	} else {
+		named := config
+		next.name, named.Name, config.Subjects = l.ExistingStreamName, l.ExistingStreamName, []string{s.name + ".unused"}
+		if _, err = js.UpdateStream(ctx, config); err == nil { // two streams cannot share a subject
+			_, err = js.CreateStream(ctx, named)
+		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("change the stream %s: %w", s.name, err)
