@@ -96,6 +96,20 @@ func (l *Live) RestartPublisher(ctx context.Context) error {
 	return l.trial.awaitReady(ctx, l.Publisher)
 }
 
+// Restart kills the instance, and starts it. It does not wait until that is ready.
+func (l *Live) Restart(in *target.Instance) error {
+	if err := in.Kill(); err != nil {
+		return err
+	}
+	l.trial.proxyBoard.CloseKilledInstanceConns(in.ID, false)
+	return in.Start()
+}
+
+// OnExit restarts an instance that has exited by itself, in place of failing the trial, if isCauseGone returns true.
+func (l *Live) OnExit(isCauseGone func(*target.Instance) bool) {
+	l.trial.nemesis.IsCauseOfExitGone.Store(&isCauseGone)
+}
+
 // Err returns the error of a role that has exited or was not ready in time, or nil.
 func (l *Live) Err() error { return l.trial.health.Err() }
 

@@ -105,6 +105,13 @@ func (o *Observed) Activity(ctx context.Context, since time.Duration, withAuthor
 	return a, err
 }
 
+// Sent returns the messages so far.
+func (o *Observed) Sent() []route.Message {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.Clip(o.sent)
+}
+
 // ForgetCommits keeps those so far out of each later [Observed.Activity].
 func (o *Observed) ForgetCommits(ctx context.Context) error {
 	if err := o.DB.FlushCommits(ctx); err != nil {

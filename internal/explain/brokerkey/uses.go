@@ -106,3 +106,27 @@ func (list Uses) MayMissUnnamedTopic(role faults.Role) bool {
 	own := list.where(func(u Use) bool { return u.Role == role })
 	return len(own.with(frame.Listed)) > 0 && len(own.with(frame.Published))+len(own.with(frame.Declared)) == 0
 }
+
+// HasMissedAny reports whether the role has missed a destination that no role has created.
+func (list Uses) HasMissedAny(role faults.Role) bool {
+	return slices.ContainsFunc(list.missing(), func(u Use) bool { return u.Role == role })
+}
+
+// RolesThatOnlyAsked returns those that have missed a destination, and have not published to it. It leaves out what the earlier
+// uses have missed.
+func (list Uses) RolesThatOnlyAsked(earlier Uses) (roles []faults.Role) {
+	for _, u := range list.missing().where(func(u Use) bool { return !earlier.missing().has(u.Name) }) {
+		if own := list.where(func(other Use) bool { return other.Role == u.Role }); !own.with(frame.Published).has(u.Name) {
+			roles = append(roles, u.Role)
+		}
+	}
+	return roles
+}
+
+// RefusedTopics returns the missed destinations to which a role has published.
+func (list Uses) RefusedTopics() (names []string) {
+	for _, u := range list.missing().where(func(u Use) bool { return list.with(frame.Published).has(u.Name) }) {
+		names = append(names, u.Name)
+	}
+	return names
+}

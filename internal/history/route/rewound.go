@@ -124,7 +124,9 @@ func (b Background) MissedStep(p Pass, repeats []Repeat) string {
 	for i, r := range repeats {
 		counts[i] = b.countKinds(Pass{Activity: r.Activity, Requests: []PlayedRequest{{Call: r.Call}}}.steps())
 		footprint := b.FootprintOf(r.Of.Call, p.Activity)
-		alike := lists.Keep(p.Requests, func(x PlayedRequest) bool { return x.Name == r.Of.Name && b.FootprintOf(x.Call, p.Activity) == footprint })
+		alike := lists.Keep(p.Requests, func(x PlayedRequest) bool {
+			return x.Name == r.Of.Name && b.FootprintOf(x.Call, p.Activity) == footprint
+		})
 		for kind, n := range counts[i] {
 			explained[kind] += n * len(alike)
 		}
@@ -133,7 +135,9 @@ func (b Background) MissedStep(p Pass, repeats []Repeat) string {
 	seen := b.countKinds(steps)
 	for i, r := range repeats {
 		index := slices.Index(p.Requests, r.Of)
-		mayBeOwn := func(s step) bool { return slices.Contains(s.owners, index) || len(s.owners) == 0 && s.at >= r.Of.SentAt }
+		mayBeOwn := func(s step) bool {
+			return slices.Contains(s.owners, index) || len(s.owners) == 0 && s.at >= r.Of.SentAt
+		}
 		for kind := range b.countKinds(lists.Keep(steps, mayBeOwn)) {
 			if r.MayBeRemembered && counts[i][kind] == 0 && seen[kind] > explained[kind] {
 				return kind

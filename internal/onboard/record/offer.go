@@ -37,6 +37,11 @@ type offer struct {
 	player   Player // nil for a list
 	// appStarted is closed when the app is ready, and its port is known.
 	appStarted chan struct{}
+	// isOpen is true once the service may have got a request. restarted has the exits after which a process has started again.
+	isOpen    atomic.Bool
+	restarted sync.Map
+	// supplying is held from the creation of a topic until its processes have been restarted.
+	supplying sync.Mutex
 	// isSupplyOver needs [Recorder.drafting].
 	isSupplyOver bool
 	// reading guards the connection to the database.
@@ -46,8 +51,7 @@ type offer struct {
 	workersStartedAt time.Time
 	// workerLoadedAt is when a worker that has yet to subscribe was last seen at work.
 	workerLoadedAt time.Time
-	// hasRequests is true once the service may have got one. requestCount counts those of the clients, and reading guards it.
-	hasRequests  bool
+	// requestCount counts those of the clients, and reading guards it.
 	requestCount int
 }
 
@@ -60,6 +64,8 @@ func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 	o := &offer{Watcher: w, recorder: r, seen: r.last.seen, app: w.Live.Instances.Get(faults.App.Instance(0)), end: end, appStarted: make(chan struct{})}
 	r.last.observed.Attach(w.Live)
 	w.Live.Instances.OnRefusal(o.supplyWhileWaiting)
+	w.Live.OnExit(func(in *target.Instance) bool { return o.supplyAfterExit(ctx, in) })
+	w.BeforeRestart(func(hasWaited bool) bool { return o.supplyTopics(ctx, hasWaited) })
 	var waiting sync.WaitGroup
 	defer func() {
 		end(nil)
@@ -107,7 +113,6 @@ func (o *offer) noteProcesses() {
 
 // playList takes the place of the clients.
 func (o *offer) playList(ctx context.Context) error {
-	o.hasRequests = true
 	err := o.SendList(ctx, func() { o.awaitRestart(ctx) })
 	if len(o.Found.Sent.LeftOut) > 0 && o.recorder.mayLackSTARTTLS(o.seen) {
 		o.recorder.last.lacksSTARTTLS = true
@@ -130,7 +135,7 @@ func (o *offer) open(ctx context.Context) error {
 	if o.awaitRestart(ctx); len(r.options.Command) > 0 { // the command may read .env too
 		o.FinishDotenvReaders()
 	}
-	o.hasRequests, o.player = true, r.options.NewPlayer(r.last.observed, &o.reading)
+	o.player = r.options.NewPlayer(r.last.observed, &o.reading)
 	if r.offerCount > 0 && r.proxy.HasCommandUsedStore() {
 		r.last.lostByRestart = "what the command has stored by itself was lost when the service restarted"
 	}
@@ -168,6 +173,7 @@ func (o *offer) watchLateWork(ctx context.Context) error {
 	if err := o.awaitLateWork(ctx, begin); err != nil {
 		return err
 	}
+	o.checkRefusedWereSent()
 	o.awaitRestart(ctx)
 	o.Found.ServicesWithQueues = o.Live.Instances.ServicesWithQueues(ctx)
 	return cmp.Or(context.Cause(ctx), o.Live.Err())
@@ -230,7 +236,11 @@ func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
 	if x.HasRows = o.seen.of(manifest.RoleApp).writeCount > writeCount; hasFailed(*x) {
 		_ = wait.Sleep(ctx, 3*watch.PollInterval) // a refused connection or the app's exit may be noticed after the answer
 	}
-	if o.awaitRestart(ctx); capture.IsAsset(*x) {
+	if o.awaitRestart(ctx); hasFailed(*x) && o.suppliedTopics().at > begin { // the client gets the answer of the next start
+		o.askForRestart(o.suppliedTopics().why + " A request has failed meanwhile.")
+		o.awaitRestart(ctx)
+	}
+	if capture.IsAsset(*x) {
 		return
 	}
 	o.withDatabase(ctx, func() {

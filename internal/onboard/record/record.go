@@ -63,6 +63,8 @@ type Recorder struct {
 	// hasEnded means that no client sends any more. A later start only gets the recorded requests.
 	hasEnded       atomic.Bool
 	commandRepeats int
+	// wasDisturbed means that a topic was missing while the clients sent requests.
+	wasDisturbed atomic.Bool
 	// startsAppFirst means that the other processes wait for the app.
 	startsAppFirst bool
 	untriedRelays  []hints.Proposal
@@ -87,6 +89,7 @@ type offerEnd struct {
 	// These need [Recorder.drafting]. whyRestart is what the draft has got, and the running processes could not. slowServer has let
 	// a connection wait.
 	whyRestart, slowServer string
+	topics                 suppliedTopics
 }
 
 // New takes the service's port at once, if the folder names it. Call it after [service.Service.Propose], and close the result.
@@ -315,6 +318,7 @@ func (r *Recorder) record(ctx context.Context, start supply.Starter) (*watch.Fin
 			r.proxy.Forget()
 			r.hasEnded.Store(false)
 			r.command, r.offerCount, r.commandRepeats = nil, 0, r.commandRepeats+1
+			r.wasDisturbed.Store(false)
 		default:
 			return found, nil
 		}
@@ -323,7 +327,8 @@ func (r *Recorder) record(ctx context.Context, start supply.Starter) (*watch.Fin
 
 // shouldRepeatCommand may be true several times, because each run of the command may get as far as the next missing receiver.
 func (r *Recorder) shouldRepeatCommand() bool {
-	return r.commandFailure() != "" && r.offerCount > 1 && r.commandRepeats < manifest.MaxDestinations
+	mayBeOurFault := r.offerCount > 1 || r.wasDisturbed.Load()
+	return r.commandFailure() != "" && mayBeOurFault && r.commandRepeats < manifest.MaxDestinations
 }
 
 // whyUnusable returns nil if a request may have changed something.

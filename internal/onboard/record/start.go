@@ -49,6 +49,9 @@ func (o *offer) startAll(ctx context.Context) error {
 		return o.app.NewError(target.StageOrder, "has no tables", "")
 	}
 	o.ForgetMissingTable()
+	if err := o.awaitSupply(ctx); err != nil {
+		return err
+	}
 	return o.Live.RememberStartups(ctx)
 }
 
@@ -90,12 +93,8 @@ func (o *offer) blameAppFirst(err error) error {
 	if !isBesideApp || !isOfTarget || history.RoleOf(failed.Instance) == faults.App {
 		return err
 	}
-	r := o.recorder
-	r.drafting.Lock()
-	defer r.drafting.Unlock()
-	if r.startsAppFirst = true; r.last.whyRestart == "" {
-		r.last.whyRestart = "The " + service.FlagName(string(history.ProgramOf(failed.Instance))) + " has ended before the app was ready, so the app starts first."
-	}
+	o.recorder.startsAppFirst = true
+	o.askForRestart("The " + service.FlagName(string(history.ProgramOf(failed.Instance))) + " has ended before the app was ready, so the app starts first.")
 	return watch.ErrStopped
 }
 

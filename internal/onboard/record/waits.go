@@ -50,7 +50,7 @@ func (o *offer) noteSubscriptions() {
 			continue
 		}
 		o.seen.change(c.Key, func(p *programActivity) { p.hasSubscribed = true })
-		if count, _ := o.seen.sentTo(faults.Broker); count == 0 || !o.hasRequests {
+		if count, _ := o.seen.sentTo(faults.Broker); count == 0 || !o.isOpen.Load() {
 			o.Found.Consumers[c.Key].TimeToSubscribe = time.Since(o.workersStartedAt)
 		}
 	}

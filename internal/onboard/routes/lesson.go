@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
@@ -114,6 +115,7 @@ func (p *playback) tryLesson(ctx context.Context, job lessonJob, s sample) (*les
 	case p.isLikePass(l):
 		return l, nil
 	}
+	job.log.Debug("the lesson is repeated on a boot", "route", l.Name, "failure", l.whyFailed, "may-have-expired", l.mayHaveExpired)
 	return p.tryLessonOnce(ctx, job.onBoot(), p.newLesson(s, nil))
 }
 
@@ -181,10 +183,12 @@ type lessonJob struct {
 	sweep.RequestObserver
 	use         trial.SystemUse
 	needsNewApp bool
+	log         *slog.Logger
 }
 
 func (j lessonJob) onBoot() lessonJob {
-	return lessonJob{RequestObserver: j.RequestObserver, use: j.use.OnBoot()}
+	j.use, j.needsNewApp = j.use.OnBoot(), false
+	return j
 }
 
 // observe calls use in a system that has the state. A refused request leaves that system standing.

@@ -246,7 +246,7 @@ func (f *finder) findOrder(ctx context.Context, name string) error {
 	slices.SortStableFunc(candidates, func(a, b *lesson) int { return route.CompareAsOrders(a.judged.Route, b.judged.Route) })
 	for _, l := range candidates[:min(len(candidates), maxTriedOrders)] {
 		err := f.run.OnJobs(ctx, 1, func(ctx context.Context, job sweep.RequestObserver, _ int) error {
-			why, err := l.tryToRepeat(ctx, lessonJob{RequestObserver: job, use: f.run.SystemUse()})
+			why, err := l.tryToRepeat(ctx, f.lessonJob(job))
 			f.run.Options.Log.Debug("route tried as an order", "route", l.judged.Name, "obstacle", why)
 			return err
 		})

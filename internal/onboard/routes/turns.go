@@ -16,7 +16,7 @@ import (
 
 // takeLessons begins in the processes of the pass, if they still run. It begins again on a boot if their memory may have hidden a step.
 func (f *finder) takeLessons(ctx context.Context) error {
-	first := lessonJob{use: f.run.SystemUse()}
+	first := f.lessonJob(nil)
 	// Only a new app shows whether a login or a basket is in the state, or in its memory.
 	first.needsNewApp = f.isRemembered && slices.ContainsFunc(f.samples, func(s *sample) bool { return len(sessionOf(s.request, s.earlierRequests).earlier) > 0 })
 	if err := f.takeAll(ctx, first); err != nil || !f.isRemembered {
@@ -51,7 +51,7 @@ func (f *finder) takeAll(ctx context.Context, first lessonJob) error {
 		f.run.ReportProgress("routes", int(done.Add(1)), len(f.samples))
 		return err
 	}
-	turns, usual := f.turns(), lessonJob{use: f.run.SystemUse()}
+	turns, usual := f.turns(), f.lessonJob(nil)
 	for how, isQuick := first, false; len(turns) > 0 && usual.use == trial.ReuseSystem; how, turns = usual, turns[1:] {
 		if !isQuick && done.Load() >= lessonsToMeasure {
 			break
@@ -81,4 +81,8 @@ func (f *finder) turns() []int {
 		}
 	}
 	return slices.Concat(durable, others)
+}
+
+func (f *finder) lessonJob(job sweep.RequestObserver) lessonJob {
+	return lessonJob{RequestObserver: job, use: f.run.SystemUse(), log: f.run.Options.Log}
 }

@@ -159,6 +159,15 @@ func (sup *Supplier) needsOtherTopics(uses brokerkey.Uses) bool {
 	return !sup.IsGiven(service.Topic.Key()) && slices.ContainsFunc(uses.Fit(sup.Draft.Manifest.Broker).Reasons, func(r brokerkey.Reason) bool { return r.IsRefusal })
 }
 
+// AddTopics gives the draft the topics that the broker has refused, while the service runs. It returns what was seen, or "". A
+// stream that the service creates itself is left to the next start, because the present one may be in its way.
+func (sup *Supplier) AddTopics(uses brokerkey.Uses) (why string) {
+	if own := sup.Draft.Manifest.Broker; !sup.needsOtherTopics(uses) || uses.Fit(own).Broker.Stream != own.Stream {
+		return ""
+	}
+	return sup.takeBroker(&watch.Findings{Destinations: uses})
+}
+
 // takeBroker sets the topics, exchanges or queues that the service has used, and returns what was seen.
 func (sup *Supplier) takeBroker(f *watch.Findings) string {
 	proposal := f.Destinations.Fit(sup.Draft.Manifest.Broker)

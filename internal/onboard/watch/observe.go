@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -173,6 +174,7 @@ type Watcher struct {
 	learning           outlook.Learning
 	isPollMeasured     bool
 	dotenvOpens        *fileopens.Counter
+	beforeRestart      atomic.Pointer[func(hasWaited bool) bool]
 	// delays waits for the goroutine that holds back the events of the watched orders.
 	delays sync.WaitGroup
 }
@@ -228,8 +230,15 @@ func (w *Watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 
 // NeedsAnotherStart asks [Options.ShouldStop].
 func (w *Watcher) NeedsAnotherStart() bool {
-	return w.ShouldStop(w.Live.Instances.Attempts(), w.traffic.destinations.Uses())
+	return w.ShouldStop(w.Live.Instances.Attempts(), w.Uses())
 }
+
+// Uses returns what the processes have asked of the broker so far.
+func (w *Watcher) Uses() brokerkey.Uses { return w.traffic.destinations.Uses() }
+
+// BeforeRestart lets supply try to spare the next start. It is called while one is needed, and last with hasWaited. It reports whether
+// it has changed something.
+func (w *Watcher) BeforeRestart(supply func(hasWaited bool) bool) { w.beforeRestart.Store(&supply) }
 
 // awaitReasonToRestart returns false when the context ends.
 func (w *Watcher) awaitReasonToRestart(ctx context.Context) bool {
@@ -240,7 +249,12 @@ func (w *Watcher) awaitReasonToRestart(ctx context.Context) bool {
 		}
 		if !w.NeedsAnotherStart() && !slices.ContainsFunc(w.mergedDatabases(), w.NeedsOwnDatabase) {
 			content = time.Now()
-		} else if time.Since(content) > w.timeToCreateTopic(content.Sub(begin)) {
+			continue
+		}
+		hasWaited := time.Since(content) > w.timeToCreateTopic(content.Sub(begin))
+		if supply := w.beforeRestart.Load(); supply != nil && (*supply)(hasWaited) {
+			content = time.Now()
+		} else if hasWaited {
 			return true
 		}
 	}

@@ -71,6 +71,9 @@ type WorkloadProgress interface {
 // Nemesis injects and ends the faults of one trial, and restarts the instances that exit.
 type Nemesis struct {
 	Config
+	// IsCauseOfExitGone, if set, is asked after each exit. If it is true, the instance simply starts again.
+	IsCauseOfExitGone atomic.Pointer[func(*target.Instance) bool]
+
 	timekeeper      timekeeper
 	firedFaults     chan wire.FiredFault
 	backgroundTasks sync.WaitGroup // the goroutines that end faults and restart instances

@@ -21,6 +21,10 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 		h.Fail(err)
 		return
 	}
+	if isCauseGone := n.IsCauseOfExitGone.Load(); isCauseGone != nil && (*isCauseGone)(in) {
+		h.Fail(in.Start())
+		return
+	}
 	status := in.Status()
 	if tooOften := status.UnexpectedExitCount > outlook.MaxExits; !n.Limits.HasFaults && !h.ToleratesTargetErrors() && (!n.TargetExitsOnError || tooOften) {
 		fix := ""

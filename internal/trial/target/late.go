@@ -57,6 +57,12 @@ func (g *Group) LateDestinations() (list []*Destination) {
 	return list
 }
 
+// CanAddTopics reports whether [Launcher.AddServers] can give the present broker further topics.
+func (g *Group) CanAddTopics() (can bool) {
+	g.late.withLock(func() { _, can = g.late.broker.Stream.(broker.Extender) })
+	return can
+}
+
 // HasServices reports whether any side service runs.
 func (g *Group) HasServices() bool { return len(g.services.services()) > 0 }
 
@@ -174,7 +180,7 @@ func (l *Launcher) fitBroker(ctx context.Context, g *Group, next targets.Target,
 	if err != nil {
 		return err
 	}
-	g.late.broker = d
+	g.late.withLock(func() { g.late.broker = d })
 	if onBroker(d.Stream); !isSameKind {
 		g.leadToBroker(d)
 	}

@@ -55,7 +55,8 @@ func haveSameBasis(last, next targets.Target) bool {
 		return false
 	}
 	for name, s := range next.Services {
-		if old, isOld := last.Services[name]; isOld && !reflect.DeepEqual(old, s) || !isOld && s.InContainer() {
+		old, isOld := last.Services[name]
+		if canBeAdded := !isOld && !s.InContainer(); !canBeAdded && !reflect.DeepEqual(old, s) {
 			return false
 		}
 	}

@@ -131,3 +131,15 @@ func testTopics(t *testing.T, k *Kafka) {
 		t.Errorf("publish to %s", got)
 	}
 }
+
+func testExtend(t *testing.T, k *Kafka) {
+	s, c := freshStream(t, k, "placed"), connect(t, k.Addr())
+	publish(t, c, &kgo.Record{Topic: "placed", Value: []byte("a"), Timestamp: time.UnixMilli(1_700_000_000_000)})
+	next, err := s.Extend(t.Context(), broker.Layout{Topics: []string{"placed", "paid"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	publish(t, c, &kgo.Record{Topic: "paid", Value: []byte("b")})
+	expectLog(t, next.(*Stream), 1, "1 a", "2 b")
+	expectLog(t, s, 1, "1 a")
+}

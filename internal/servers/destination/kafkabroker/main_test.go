@@ -48,6 +48,7 @@ func TestKafka(t *testing.T) {
 	t.Run("sequences", func(t *testing.T) { testSequences(t, k) })
 	t.Run("successor", func(t *testing.T) { testSuccessor(t, k) })
 	t.Run("topics", func(t *testing.T) { testTopics(t, k) })
+	t.Run("extended", func(t *testing.T) { testExtend(t, k) })
 	t.Run("groups", func(t *testing.T) { testGroups(t, k) })
 	t.Run("features", func(t *testing.T) { testFeatures(t, k) })
 	t.Run("consumer protocol", func(t *testing.T) { testNewerGroup(t, k, groupKindConsumer) })

@@ -58,6 +58,7 @@ func TestNATS(t *testing.T) {
 	t.Run("streams", func(t *testing.T) { testStreams(t, n) })
 	t.Run("a stream of the target's own", func(t *testing.T) { testTheirs(t, n) })
 	t.Run("streams that the target adds", func(t *testing.T) { testTargetStreams(t, n) })
+	t.Run("extended", func(t *testing.T) { testExtend(t, n) })
 	t.Run("consumers", func(t *testing.T) { testConsumers(t, n) })
 	t.Run("hasten", func(t *testing.T) { testHasten(t, n) })
 	t.Run("backoff", func(t *testing.T) { testBackoff(t, n) })

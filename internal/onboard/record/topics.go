@@ -1,0 +1,129 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
+	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+)
+
+// This file creates a missing topic under the running processes. Only a process that may have given up starts anew.
+
+// suppliedTopics is what [offer.supplyTopics] has last done. It needs [Recorder.drafting].
+type suppliedTopics struct {
+	at  time.Duration
+	why string
+	// uses are those that it has known.
+	uses brokerkey.Uses
+}
+
+// supplyTopics reports whether the broker now has what it had refused. A service that only asks for a topic may be about to create
+// it, so the caller has to wait first. A publish is not repeated for ever, and gets its topic at once.
+func (o *offer) supplyTopics(ctx context.Context, hasWaited bool) bool {
+	o.supplying.Lock()
+	defer o.supplying.Unlock()
+	uses := o.Uses()
+	askers := uses.RolesThatOnlyAsked(o.suppliedTopics().uses)
+	switch {
+	case len(askers) > 0 && !hasWaited:
+		return false
+	case slices.Contains(askers, faults.App) && o.isOpen.Load():
+		return false
+	case !o.Live.Instances.CanAddTopics() || !o.addTopics(ctx, uses):
+		return false
+	}
+	for _, in := range o.Live.Instances.WithRole(askers...) {
+		if in.Status().IsRunning && !in.HasSubscribed() && o.Live.Restart(in) != nil {
+			o.askForRestart("A process did not start again.")
+		}
+	}
+	return true
+}
+
+// supplyAfterExit reports whether the process is to start again, because it has got a topic that it had missed.
+func (o *offer) supplyAfterExit(ctx context.Context, in *target.Instance) bool {
+	role, uses := faults.Role(in.ID.Role).Base(), o.Uses()
+	mayHaveClient := role == faults.App && o.isOpen.Load()
+	if mayHaveClient || !uses.HasMissedAny(role) || !o.Live.Instances.CanAddTopics() {
+		return false
+	}
+	if _, hasExitedBefore := o.restarted.LoadOrStore(in.ID.String()+fmt.Sprint(len(uses)), true); hasExitedBefore {
+		return false
+	}
+	o.supplyTopics(ctx, true)
+	return !o.NeedsAnotherStart()
+}
+
+// awaitSupply returns when no topic is missing, and all that were restarted for one are ready. The app then counts as open.
+func (o *offer) awaitSupply(ctx context.Context) error {
+	for awaited := time.Duration(0); ; {
+		o.awaitRestart(ctx)
+		o.supplying.Lock()
+		latest := o.suppliedTopics().at
+		o.isOpen.Store(latest == awaited)
+		if o.supplying.Unlock(); latest == awaited || ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		awaited, o.workersStartedAt = latest, time.Time{}
+		if err := o.Live.Start(ctx, faults.App); err != nil {
+			return err
+		}
+		if err := o.startWorkers(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+func (o *offer) addTopics(ctx context.Context, uses brokerkey.Uses) bool {
+	r := o.recorder
+	r.drafting.Lock()
+	defer r.drafting.Unlock()
+	if o.isSupplyOver || r.last.whyRestart != "" {
+		return false
+	}
+	why := r.AddTopics(uses)
+	if why == "" {
+		return false
+	}
+	if next, err := r.Target(); err != nil || o.Live.AddServers(ctx, r.asRecorded(next)) != nil {
+		r.last.whyRestart = why
+		return false
+	}
+	r.tell(service.LabelSupplied, "%s", why)
+	r.last.topics = suppliedTopics{o.Live.Elapsed(), why, uses}
+	r.wasDisturbed.CompareAndSwap(false, o.isOpen.Load())
+	return true
+}
+
+func (o *offer) suppliedTopics() suppliedTopics {
+	o.recorder.drafting.Lock()
+	defer o.recorder.drafting.Unlock()
+	return o.recorder.last.topics
+}
+
+func (o *offer) askForRestart(why string) {
+	r := o.recorder
+	r.drafting.Lock()
+	defer r.drafting.Unlock()
+	r.last.whyRestart = cmp.Or(r.last.whyRestart, why)
+}
+
+// checkRefusedWereSent asks for another start unless each message that has lacked its topic was sent again. What would have followed
+// from it may need a further server.
+func (o *offer) checkRefusedWereSent() {
+	topics := o.suppliedTopics()
+	refused := topics.uses.RefusedTopics()
+	sent := lists.Keep(o.recorder.last.observed.Sent(), func(m route.Message) bool { return slices.Contains(refused, m.Topic) })
+	later := lists.Keep(sent, func(m route.Message) bool { return m.At >= topics.at })
+	if !(route.Activity{Sent: later}).HasSentAllOf(route.Activity{Sent: sent}) {
+		o.askForRestart(topics.why + " The message was not sent again.")
+	}
+}
