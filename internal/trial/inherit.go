@@ -10,7 +10,9 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
@@ -72,7 +74,7 @@ func (t *trial) suspendAfterStartup(ctx context.Context, pace scenario.Pace) (is
 		(&Observed{Live: &Live{trial: t, Instances: t.instances}}).AwaitIdle(ctx, longestStartup)
 	}
 	if pace != scenario.Batch && !t.health.AnyFaultFired() {
-		if err := t.drain.AwaitFirstPoll(ctx); err != nil {
+		if err := t.awaitFirstPoll(ctx); err != nil {
 			return false, err
 		}
 	}
@@ -84,6 +86,19 @@ func (t *trial) suspendAfterStartup(ctx context.Context, pace scenario.Pace) (is
 		return false, nil
 	}
 	return true, nil
+}
+
+// awaitFirstPoll skips no time before the owner's requests, whose signatures have the real time.
+func (t *trial) awaitFirstPoll(ctx context.Context) error {
+	if t.live == nil || t.options.State != nil {
+		return t.drain.AwaitFirstPoll(ctx)
+	}
+	since := t.recorder.Elapsed()
+	return t.recorder.PollUntil(ctx, func() (bool, error) {
+		return recorder.Ask(t.recorder, func(f *outlook.Fold, now time.Duration) bool {
+			return now > since+outlook.RestTime || f.Pace().HasFirstPollPassed(since, now)
+		}), nil
+	})
 }
 
 // startupEventsOf returns nil if the instance has done more than any start would, such as the work that a state had left.
