@@ -82,7 +82,8 @@ func canRewire(last, next targets.Target) bool {
 		return manifest.DestinationOfMock(last.Manifest, name)+manifest.DestinationOfMock(next.Manifest, name) != ""
 	}
 	isAbsent := brokers.Of(last.Broker.Kind).IsAbsent || brokers.Of(next.Broker.Kind).IsAbsent
-	return next.Isolate && !slices.Contains([]bool{next.Unpack, next.CallsConsumer(), isAbsent, slices.ContainsFunc(next.ServiceNames(), isMock)}, true)
+	hasImage := len((&Launcher{Target: last}).containersByKey())+len((&Launcher{Target: next}).containersByKey()) > 0
+	return next.Isolate && !slices.Contains([]bool{hasImage, next.CallsConsumer(), isAbsent, slices.ContainsFunc(next.ServiceNames(), isMock)}, true)
 }
 
 // goneServers returns the destinations whose servers the next target does not have.
