@@ -119,6 +119,8 @@ const (
 	maxSkip = 2 * time.Second
 	// maxLateSkip is the longest step after those minutes. Each step runs one poll.
 	maxLateSkip = 30 * time.Second
+	// maxTimerDelay is the longest step in the first hour of the time probes.
+	maxTimerDelay = time.Minute
 	// pollsAfterOutage is how many polls a relay gets after the long outage, before its event counts as overdue.
 	pollsAfterOutage = 1000
 	// quietAtIdleProbe is how long ago a time probe seems if it has caused no work. The role still gets several steps before the next one.

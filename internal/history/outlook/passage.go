@@ -32,11 +32,10 @@ func (p Pace) CanProbeOnClock(d time.Duration, room ClockRoom) bool {
 // fault lasts, or once a restart has been needed. The argument stands for the effects of a request, which no ledger has.
 func (p Pace) MayLeaseHoldBack(isRequestUnfinished bool) bool {
 	f := p.fold
-	wasRestarted := slices.ContainsFunc(f.inquiries, func(q *inquiry) bool { return q.find(history.ProbeRestart) != nil })
 	// A relay may stall between a publish and its mark. Only the next order would then be missing.
 	isPending := f.ledgers.pending != nil && !f.ledgers.isNothingPending()
 	hasWork := f.ledgers.isAnythingMissing() || isPending || isRequestUnfinished
-	return hasWork && len(f.health.firedAtByActiveFault) == 0 && !wasRestarted
+	return hasWork && len(f.health.firedAtByActiveFault) == 0 && !p.wasRestarted()
 }
 
 // ShortestUsualStep returns the steps that a time probe can afford throughout, so that a lease is renewed in time.
@@ -67,12 +66,23 @@ type Passage struct {
 func (s *Passage) NextStep(p Pace, total time.Duration, room ClockRoom) time.Duration {
 	const shortSteps, shortStep = 4, 500 * time.Millisecond
 	step, workedAt := min(total/minSteps+1, max(room.LongestStep, total/maxQuickSteps)), p.lastWorkAt()
+	if total < LongestLease && p.mayLateTimerDecide() {
+		step = min(step, maxTimerDelay)
+	}
 	if workedAt > s.workedAt && s.shortSteps < shortSteps {
 		s.shortSteps++
 		return min(step, shortStep)
 	}
 	*s = Passage{workedAt: workedAt}
 	return step
+}
+
+// mayLateTimerDecide is true while the trial may still prove a loss. A timer that ends within a step ends late, and a sweeper may then
+// find its rows too old.
+func (p Pace) mayLateTimerDecide() bool { return !p.fold.Limits.Recheck && !p.wasRestarted() }
+
+func (p Pace) wasRestarted() bool {
+	return slices.ContainsFunc(p.fold.inquiries, func(q *inquiry) bool { return q.find(history.ProbeRestart) != nil })
 }
 
 // lastWorkAt counts a consumer's work only while an effect is missing, because a heartbeat would cost short steps for ever.

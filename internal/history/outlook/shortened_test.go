@@ -56,3 +56,16 @@ func TestNothingSeemsLostWhileTheFirstFaultHasYetToFire(t *testing.T) {
 		}
 	}
 }
+
+func TestNoStepOfAProofsFirstHourMakesATimerLateByMoreThanAMinute(t *testing.T) {
+	const probe = 32 * time.Minute
+	for isRecheck, want := range map[bool]time.Duration{false: time.Minute, true: probe/minSteps + 1} {
+		waits := unstated()
+		waits.Recheck = isRecheck
+		w := owingAnEvent(t, waits, 0)
+		passage := Passage{workedAt: w.now}
+		if got := passage.NextStep(w.fold.Pace(), probe, ClockRoom{LongestStep: time.Hour}); got != want {
+			t.Errorf("in a recheck (%t), the step is %v, want %v", isRecheck, got, want)
+		}
+	}
+}
