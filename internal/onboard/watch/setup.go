@@ -17,9 +17,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
-// runSetup runs the steps that come before the first order. For each value that a request needs, such as a login
+// RunSetup runs the steps of [Options.Setup], which come before the first order. For each value that a request needs, such as a login
 // token, it finds the earlier answer that has the value, and notes the rule that saves it.
-// RunSetup runs [Options.Setup].
 func (w *Watcher) RunSetup(ctx context.Context) error {
 	if len(w.Setup) == 0 {
 		return nil
