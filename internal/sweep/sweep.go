@@ -54,14 +54,13 @@ func (r *Run) Sweep(ctx context.Context) error {
 	return nil
 }
 
-// holdsBackOthers reports whether a cell's trial should have the processors, because it may end the run, or make the other cells of a
-// dual write needless. On the real clock, a long outage leaves the processors idle.
+// holdsBackOthers reports whether a cell's trial should have the processors, because it may end the run, or because other trials would
+// only prove the same bug beside it. On the real clock, a proof leaves the processors idle.
 func (r *Run) holdsBackOthers(c plan.Cell) bool {
-	if c.IsSuspect() {
-		return r.Options.StopAtFirst || r.Options.Quick && r.lacksOutbox(c.Scenario)
+	if r.Options.Quick && (r.skipsTime() || r.lacksOutbox(c.Scenario)) {
+		return c.IsSuspect() || r.Options.StopAtFirst && c.IsLongBrokerOutage()
 	}
-	isBusyOutage := c.IsLongBrokerOutage() && (r.skipsTime() || r.lacksOutbox(c.Scenario))
-	return isBusyOutage && r.Options.Quick && r.Options.StopAtFirst
+	return c.IsSuspect() && r.Options.StopAtFirst
 }
 
 // recordAndQueueCells executes a fault-free run, and queues its cells if it passes.
