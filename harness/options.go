@@ -36,12 +36,7 @@ const (
 	DepthPairs = sweep.DepthPairs
 )
 
-const (
-	defaultOrders = 3
-	// defaultChainLength is the default number of cells in a chain. With this many cells, creating the database
-	// and starting the processes adds little time per cell.
-	defaultChainLength = 32
-)
+const defaultOrders = 3
 
 // Options configures a run. The zero value runs a sweep with all defaults.
 type Options struct {
@@ -86,8 +81,8 @@ type Options struct {
 	// can confirm the loss. Without this option, a trial may exceed the Budget in this way only until the run has
 	// found its first violation. Set this option if you accept some violations as known failures.
 	ProveOverdue bool
-	// Chain is the maximum number of cells that run one after another in one trial. Zero means 32. With 1, every cell
-	// gets a separate trial, and every trial gets new processes.
+	// Chain is the largest number of trials that share their processes. Zero means no limit. With 1, every cell gets
+	// new processes.
 	Chain int
 	// Shard selects the part of the cells and random scenarios that this run executes. The zero value selects all
 	// of them.
@@ -184,7 +179,7 @@ func (o Options) withDefaults() (Options, error) {
 	case o.choosesPostgres() && (cmp.Or(o.Database, stack.Auto) != stack.Auto || o.DatabaseBin != "" || o.DatabaseImage != ""):
 		return o, sweep.InputErrorf("the flags --postgres and --database both choose the database: use only those of --database")
 	case o.Chain < 0:
-		return o, sweep.InputErrorf("--chain %d: give the largest number of cells that may share a trial, from 1", o.Chain)
+		return o, sweep.InputErrorf("--chain %d: give the largest number of cells that may share their processes, from 1", o.Chain)
 	case o.Budget < 0:
 		return o, sweep.InputErrorf("--budget %v: give a time that is not negative, such as 10m", o.Budget)
 	case o.Shard != Shard{} && checkShard(o.Shard) != nil:
@@ -198,7 +193,7 @@ func (o Options) withDefaults() (Options, error) {
 	case o.Jobs == 0:
 		o.Jobs, o.mayAddJobs = min(2*runtime.NumCPU(), 8), true
 	}
-	o.Orders, o.Chain = cmp.Or(o.Orders, defaultOrders), cmp.Or(o.Chain, defaultChainLength)
+	o.Orders = cmp.Or(o.Orders, defaultOrders)
 	o.Out, o.Log = cmp.Or(o.Out, DefaultOut), cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	for _, k := range o.Faults {
 		if err := k.Validate(); err != nil {
@@ -273,7 +268,7 @@ func (o Options) sessionOptions() session.Options {
 func (o Options) sweepOptions() sweep.Options {
 	return sweep.Options{
 		Quick: o.Quick, Orders: o.Orders, Faults: o.Faults, PointFilter: o.Points, Route: o.Route, Depth: o.Depth, Budget: o.Budget, FinishOverdueTrials: o.ProveOverdue,
-		MaxChainLength: o.Chain, Shard: o.Shard, ExploreTime: o.Explore, ExploreTrials: o.ExploreTrials, Seed: o.Seed, SkipSweep: o.SkipSweep, SkipShrinking: o.SkipShrinking,
+		TrialsPerBoot: o.Chain, Shard: o.Shard, ExploreTime: o.Explore, ExploreTrials: o.ExploreTrials, Seed: o.Seed, SkipSweep: o.SkipSweep, SkipShrinking: o.SkipShrinking,
 		StopAtFirst: o.StopAtFirst, Shrink: o.Shrink, Replays: o.Replays, OutputDir: o.Out, KeepLogsDir: o.KeepLogs, Progress: o.Progress, Log: o.Log,
 		ReplayFlags: o.ReplayFlags(),
 	}

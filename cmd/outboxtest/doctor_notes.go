@@ -179,8 +179,8 @@ func (n labeledLinePrinter) printTimings(e harness.Examination) {
 
 // describeEstimate says how long a run will take on this machine, and where the time goes.
 func describeEstimate(e harness.Estimate) string {
-	return fmt.Sprintf("about %s: %d cells in %d trials, and about %d second faults. They start %d processes and need %s of processor time; the longest trial takes %s",
-		formatEstimatedDuration(e.Most), e.Cells, e.Trials, e.SecondFaults, e.Starts, formatEstimatedDuration(e.Processor), formatEstimatedDuration(e.Longest))
+	return fmt.Sprintf("about %s: %d cells, and about %d second faults. They start %d processes and need %s of processor time; the longest trial takes %s",
+		formatEstimatedDuration(e.Most), e.Cells, e.SecondFaults, e.Starts, formatEstimatedDuration(e.Processor), formatEstimatedDuration(e.Longest))
 }
 
 // formatEstimatedDuration formats an estimated duration. It rounds coarsely, so that the estimate does not look exact.

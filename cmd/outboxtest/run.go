@@ -82,7 +82,7 @@ func (c *runCommand) addFlags(cmd *cobra.Command) {
 	set.StringVar(&o.Points, "points", "", "sweep only the points that contain `TEXT`, such as relay.0/broker; second faults are then injected only with --depth 2")
 	set.StringVar(&o.Route, "route", "", "test only the route `NAME`, such as 'POST /orders', as the manifest or a report names it")
 	set.IntVar(&o.Depth, "depth", harness.DepthLikely, "inject faults to depth `N`: 1 is one fault per trial; 2 adds a second fault while the target recovers from any first fault; 0 adds a second fault only where it is most likely to find a bug")
-	set.IntVar(&o.Chain, "chain", 0, "run up to `N` cells in one trial, one after another (default 32); 1 boots the service for each cell")
+	set.IntVar(&o.Chain, "chain", 0, "boot the service anew after `N` cells (default: no limit); 1 boots it for each cell")
 	set.DurationVar(&o.Budget, "budget", 0, "end the sweep after `DURATION`, such as 10m, counted from the end of the build, unless an event is overdue; the cells most likely to find a bug run first, and untried cells make the verdict unknown")
 	set.StringVar(&c.shardFlagValue, "shard", "", "run only part `I/N` of the cells, such as 1/4; outboxtest merge joins the parts")
 	set.DurationVar(&o.Explore, "explore", 0, "after the sweep, try random scenarios for `DURATION`, such as 5m")

@@ -9,7 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-const chain = `version: 1
+const withSegments = `version: 1
 target: polling
 workload: [{place: {order: o1}}]
 segments:
@@ -20,7 +20,7 @@ segments:
 `
 
 func TestSegmentsRoundTrip(t *testing.T) {
-	s, err := Parse([]byte(chain))
+	s, err := Parse([]byte(withSegments))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func TestSegmentsAreRefusedByNumber(t *testing.T) {
 		"do: cut}":     "do: burn}",
 		"{abort: {ord": "{abort: {odr",
 	} {
-		_, err := Parse([]byte(strings.Replace(chain, was, is, 1)))
+		_, err := Parse([]byte(strings.Replace(withSegments, was, is, 1)))
 		if err == nil {
 			t.Errorf("%s is taken", is)
 		} else if !strings.Contains(err.Error(), "segment") && !strings.Contains(err.Error(), "odr") {

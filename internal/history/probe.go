@@ -131,32 +131,6 @@ func BeforeProbes(h []Event) []Event {
 // Before returns a valid history as it would have ended just before its event seq, which must not be the first.
 func Before(h []Event, seq int) []Event { return endBefore(h, seq-1) }
 
-// BeforeSegment returns the history of a trial that would have had only the earlier segments. A segment begins only when those
-// have drained. The result is h itself if that segment has not begun.
-func BeforeSegment(h []Event, segment int) []Event {
-	first := slices.IndexFunc(h, func(e Event) bool { return e.Kind == KindSegment && e.Segment == segment })
-	if first <= 0 || h[0].Trial == nil {
-		return h
-	}
-	cut, faultCount, wasCalled := endBefore(h, first), 0, map[string]bool{}
-	for i, e := range cut {
-		switch {
-		case e.Drain != nil:
-			cut[i].Drain = &Drain{Basis: BasisComplete, Healthy: true}
-		case e.Fault != nil:
-			faultCount = max(faultCount, e.Fault.Index+1)
-		case e.Call != nil:
-			wasCalled[e.Call.Order] = true
-		}
-	}
-	head := cut[0].Trial
-	head.Faults = head.Faults[:min(faultCount, len(head.Faults))]
-	for _, orders := range []*[]string{&head.Orders, &head.Aborts, &head.Poison} {
-		*orders = slices.DeleteFunc(slices.Clone(*orders), func(order string) bool { return !wasCalled[order] })
-	}
-	return cut
-}
-
 func endBefore(h []Event, first int) []Event {
 	before, whole := NewView(h[:first]), NewView(h)
 	cut, end := slices.Clone(h[:first]), h[first].At

@@ -9,7 +9,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -67,15 +66,6 @@ func (b *Baselines) AddFaultFreeTrial(t triage.Trial) {
 	}
 }
 
-// DeriveForChain stores a baseline for a chain, derived from the baseline of the cell's workload, and returns it.
-func (b *Baselines) DeriveForChain(chain plan.CellChain, cell plan.Cell) *properties.Baseline {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	baseline := chain.Baseline(b.baselineByWorkload[b.workloadKey(cell.Scenario)])
-	b.baselineByWorkload[b.workloadKey(chain.Scenario)] = baseline
-	return baseline
-}
-
 // tryBorrow gives a scenario the baseline of a recorded one, with the same number of events for each order. That saves a
 // fault-free trial of its workload. It does nothing and returns false unless all recorded orders had that number.
 func (b *Baselines) tryBorrow(s, recorded scenario.Scenario) bool {
@@ -128,6 +118,9 @@ func (b *Baselines) judgementKey(s scenario.Scenario) string {
 // workloadKey returns a map key for a scenario's workload, its pace, its pooler and its sequences. The key ignores
 // the scenario's faults.
 func (b *Baselines) workloadKey(s scenario.Scenario) string {
+	if s.Pace == scenario.Held { // the same orders pile up
+		s.Pace = scenario.Batch
+	}
 	text, err := json.Marshal(scenario.Scenario{Route: cmp.Or(s.Route, b.defaultRoute), Pace: s.Pace, Pooler: s.Pooler, Sequences: s.Sequences, Workload: s.Workload, Segments: s.Calm().Segments})
 	if err != nil {
 		panic(err) // a scenario has only plain data, so encoding it cannot fail

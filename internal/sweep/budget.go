@@ -9,8 +9,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// gracePeriodAfterBudget is how long running trials may continue after the time budget is used up. This extra time lets a
-// running chain finish. The cells of an unfinished chain would not count as tested.
+// gracePeriodAfterBudget is how long running trials may continue after the time budget is used up. Most of them
+// end within this time, and the cell of an unfinished trial would not count as tested.
 const gracePeriodAfterBudget = 3 * time.Second
 
 // Budget is the time limit of a sweep. The zero value means no limit.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
 func TestBudget(t *testing.T) {
@@ -55,7 +54,7 @@ func TestNoCellStartsAfterTheBudget(t *testing.T) {
 		r.Budget = NewBudget(time.Nanosecond, time.Now().Add(-time.Second))
 		return answer{}
 	}
-	cells := plan.WithoutChains(killCells(t, "a", "b", "c")...)
+	cells := killCells(t, "a", "b", "c")
 	wantEqual(t, "statuses", visit(t, r, cells), report.Exercised, report.NotTried, report.NotTried)
 	wantEqual(t, "trials", job.executed(), "a")
 	wantEqual(t, "not tried", r.Result().NotTried, report.LeftOut{Reason: report.ReasonBudget, Cells: 2})

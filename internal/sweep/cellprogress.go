@@ -21,17 +21,14 @@ type cellProgress struct {
 }
 
 type cellGroup struct {
-	phase  string
-	total  int
-	isDone map[string]bool
-	// mostDone stands still while cells that were counted are executed again.
-	mostDone int
+	phase       string
+	total, done int
 }
 
 func newCellProgress(phase string, meter *progressMeter, q *queue) *cellProgress {
 	p := &cellProgress{meter: meter, queue: q}
 	for i, name := range []string{phase, "other traffic", "recovery"} {
-		p.groups[i] = cellGroup{phase: name, isDone: map[string]bool{}}
+		p.groups[i] = cellGroup{phase: name}
 	}
 	return p
 }
@@ -56,30 +53,11 @@ func (p *cellProgress) add(cells []plan.Cell) {
 
 // remove takes out a cell that the report leaves out of its total.
 func (p *cellProgress) remove(c plan.Cell) {
-	p.update(func() {
-		p.groupOf(c).total--
-		delete(p.groupOf(c).isDone, c.String())
-	})
+	p.update(func() { p.groupOf(c).total-- })
 }
 
-// countAsDone may be called before the cell's chain has a verdict, and again afterwards.
 func (p *cellProgress) countAsDone(c plan.Cell) {
-	p.update(func() { p.groupOf(c).isDone[c.String()] = true })
-}
-
-// countAsOpen is for the cells whose chain has given them no status.
-func (p *cellProgress) countAsOpen(cells []plan.Cell) {
-	p.update(func() {
-		for _, c := range cells {
-			delete(p.groupOf(c).isDone, c.String())
-		}
-	})
-}
-
-func (p *cellProgress) isDone(c plan.Cell) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.groupOf(c).isDone[c.String()]
+	p.update(func() { p.groupOf(c).done++ })
 }
 
 // update changes the counts and shows them.
@@ -88,17 +66,16 @@ func (p *cellProgress) update(change func()) {
 	defer p.mu.Unlock()
 	change()
 	for i := p.shownGroup; i < len(p.groups) && !p.queue.hasRunsToRecord(); i++ {
-		if len(p.groups[i].isDone) < p.groups[i].total {
+		if p.groups[i].done < p.groups[i].total {
 			p.shownGroup = i
 			break
 		}
 	}
-	if now := time.Now(); now.Sub(p.estimatedAt) >= time.Second { // an estimate looks at every waiting cell
-		p.timeLeft, p.estimatedAt = p.queue.timeLeft(now), now
+	if now := time.Now(); now.Sub(p.estimatedAt) >= time.Second { // a figure that changes at each cell is hard to read
+		p.timeLeft, p.estimatedAt = p.queue.timeLeft(), now
 	}
 	g := &p.groups[p.shownGroup]
-	g.mostDone = max(g.mostDone, len(g.isDone))
 	p.meter.update(func(shown *Progress) {
-		shown.Phase, shown.Done, shown.Total, shown.Left = g.phase, g.mostDone, max(g.total, g.mostDone), p.timeLeft
+		shown.Phase, shown.Done, shown.Total, shown.Left = g.phase, g.done, max(g.total, g.done), p.timeLeft
 	})
 }

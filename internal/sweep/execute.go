@@ -2,13 +2,16 @@ package sweep
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -19,7 +22,6 @@ import (
 const MaxTries = gate.MaxTries
 
 // executeFor executes the trials that the gate asks for, after any that the scenario has had, and returns the one that counts.
-// An interrupted trial comes with the error, and has no judgement.
 func (w Worker) executeFor(ctx context.Context, s scenario.Scenario, p gate.Purpose, given trial.Options, trials ...gate.Trial) (triage.Trial, error) {
 	return w.answer(ctx, w.run.newQuestion(s, p, given), trials...)
 }
@@ -33,7 +35,7 @@ func (w Worker) answer(ctx context.Context, q gate.Question, trials ...gate.Tria
 		}
 		t, err := w.executeDecision(ctx, p, d)
 		if err != nil {
-			return triage.Trial{Outcome: t.Outcome, Scenario: t.PlayedScenario}, err
+			return triage.Trial{}, err
 		}
 		if t.DeclinesWithoutFault() {
 			r.declinesByItself.Store(true)
@@ -119,4 +121,17 @@ func (w Worker) checkServers(ctx context.Context, failed triage.Trial) error {
 	}
 	return fmt.Errorf("trials can no longer be carried out, not even one without a fault, though each was tried %d times: check that PostgreSQL and the broker run and answer, and that the disk is not full: %w",
 		MaxTries, failed.InfraErr)
+}
+
+// keepLogsIfViolated copies the logs of a trial with a violation, because the job's next trial deletes them.
+func (r *Run) keepLogsIfViolated(t *triage.Trial) {
+	if t.LogsDir == "" || len(triage.ViolatedProperties(t.Judgement)) == 0 {
+		return
+	}
+	copied := filepath.Join(r.Servers.TempDir, "kept-"+rand.Text())
+	if err := atomicfile.CopyFolder(copied, t.LogsDir); err != nil {
+		copied = ""
+		r.Options.Log.Warn("the logs of a violation are lost", "error", err)
+	}
+	t.LogsDir = copied
 }

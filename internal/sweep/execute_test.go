@@ -10,7 +10,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/gate"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -108,7 +107,7 @@ func runWithEnoughLosses(t *testing.T) (*Run, *fakeJob) {
 	t.Helper()
 	r, job := newFakeRun(t, inOrder(loss("o1")))
 	r.Options.Replays = 1
-	visit(t, r, plan.WithoutChains(killCells(t, "a", "b", "c", "d", "e")...))
+	visit(t, r, killCells(t, "a", "b", "c", "d", "e"))
 	return r, job
 }
 

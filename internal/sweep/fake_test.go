@@ -68,7 +68,7 @@ func loss(order string) answer {
 	}}}
 }
 
-// call is one attempt that the fake job has executed. Its scenario has only the segments that were wanted.
+// call is one attempt that the fake job has executed.
 type call struct {
 	scenario scenario.Scenario
 	options  trial.Options
@@ -83,10 +83,6 @@ type fakeJob struct {
 	hasStandingSystem bool
 	logs              string
 	answer            func(call) answer
-	// endsChainAt is the label of a fault after whose segment a chain ends.
-	endsChainAt string
-	// chainsThatEndAtOnce is the number of chains that are still to end before their first cell.
-	chainsThatEndAtOnce int
 
 	mu         sync.Mutex
 	calls      []call
@@ -94,20 +90,6 @@ type fakeJob struct {
 }
 
 func (j *fakeJob) Execute(_ context.Context, s scenario.Scenario, _ *properties.Baseline, o trial.Options) (trial.Outcome, error) {
-	if offered := s.Segments; o.ShouldRunSegment != nil {
-		s.Segments = nil
-		if j.chainsThatEndAtOnce > 0 {
-			j.chainsThatEndAtOnce, offered = j.chainsThatEndAtOnce-1, nil
-		}
-		for i, segment := range offered {
-			if o.ShouldRunSegment(i) {
-				s.Segments = append(s.Segments, segment)
-				if len(segment.Faults) > 0 && segment.Faults[0].At.Label == j.endsChainAt {
-					break
-				}
-			}
-		}
-	}
 	a := j.answer(call{s, o})
 	a.judgement.Verdict = cmp.Or(a.judgement.Verdict, properties.Pass)
 	j.mu.Lock()
@@ -126,7 +108,7 @@ func (j *fakeJob) Execute(_ context.Context, s scenario.Scenario, _ *properties.
 		}
 	}
 	events = append(events, properties.Event{Segment: len(j.judgements)}) // tells judge which trial this is
-	return trial.Outcome{History: events, PlayedScenario: s, LogsDir: j.logs, DrainedSegmentCount: len(s.Segments) + 1, OrdersFailedToOverlap: a.missedOverlap, WasEventPassedOver: a.passedOver,
+	return trial.Outcome{History: events, LogsDir: j.logs, OrdersFailedToOverlap: a.missedOverlap, WasEventPassedOver: a.passedOver,
 		IsFromStandingSystem: o.System == trial.ReuseSystem && j.hasStandingSystem, Stray: a.stray}, nil
 }
 
@@ -154,7 +136,7 @@ func newTestRun(t *testing.T, jobs ...Job) *Run {
 	t.Helper()
 	var target targets.Target
 	target.Name = "shop"
-	o := Options{Orders: 1, MaxChainLength: 32, OutputDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+	o := Options{Orders: 1, OutputDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 	return New(target.WithDefaults(), o, Servers{TempDir: t.TempDir()}, &Pool{Jobs: jobs}, time.Now())
 }
 
@@ -167,12 +149,12 @@ func newFakeRun(t *testing.T, answer func(call) answer) (*Run, *fakeJob) {
 	return r, job
 }
 
-// killCells returns one cell for each label. Each kills the relay, and can be part of a chain.
+// killCells returns one cell for each label. Each kills the relay.
 func killCells(t *testing.T, labels ...string) (cells []plan.Cell) {
 	t.Helper()
 	for _, label := range labels {
 		s := parse(t, fmt.Sprintf("%sfaults: [{at: 'relay.0/postgres %q #1 before', do: kill}]\n", oneOrder, label))
-		cells = append(cells, plan.Cell{RunName: plan.RunStepwise, Fault: s.Faults[0], Scenario: s, Segment: &scenario.Segment{Workload: s.Workload, Faults: s.Faults}})
+		cells = append(cells, plan.Cell{RunName: plan.RunStepwise, Fault: s.Faults[0], Scenario: s})
 	}
 	return cells
 }
@@ -216,3 +198,13 @@ func wantEqual[T comparable](t *testing.T, what string, got []T, want ...T) {
 }
 
 func (j *fakeJob) WhyNotApplicable(scenario.Scenario) string { return j.notApplicable }
+
+// losesAt answers with a loss in each trial that has a fault at the label.
+func losesAt(label string) func(call) answer {
+	return func(c call) answer {
+		if labelsOf(c.scenario) == label {
+			return loss("o1")
+		}
+		return answer{}
+	}
+}

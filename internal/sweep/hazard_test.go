@@ -27,7 +27,7 @@ func TestAHazardIsFollowedUpAfterOtherLosses(t *testing.T) {
 			}
 			return loss("o1")
 		})
-		visit(t, r, plan.WithoutChains(killCells(t, "a", "b", "c", "d", "e", "hazard")...))
+		visit(t, r, killCells(t, "a", "b", "c", "d", "e", "hazard"))
 		p := r.Result().Properties
 		isAimed := func(v report.Violation) bool { return strings.Contains(v.Fault, "later by") && v.Scenario != "" }
 		if slices.ContainsFunc(p[0].Violations, isAimed) != loses || !p[1].Warning {

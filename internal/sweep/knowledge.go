@@ -51,11 +51,18 @@ func (r *Run) leavesProofToOthers(o trial.Overdue) bool {
 	return o.IsInStandingSystem || r.proofs.isAnyUnderWay()
 }
 
-// needsFirstUse reports whether a recording has to show what processes do only for their first order, such as to connect. A quick
-// run spends no boot on that for a route.
+// needsFirstUse reports whether a recording has to show what processes do only for their first order, such as to fill a cache. A quick run
+// spends a boot on that only for the runs that give a relay its faults.
 func (r *Run) needsFirstUse(s scenario.Scenario) bool {
-	placed, _ := s.Orders()
-	return s.Route == "" || !r.Options.Quick && len(placed) > 1
+	if s.Route == "" || !r.Options.Quick {
+		return true
+	}
+	isItsRun := func(run plan.Run) bool {
+		route, isRouteRun := plan.RouteOfRun(run.Name)
+		testsRelay := isRouteRun && !plan.IsResendRun(run.Name) && slices.Contains(r.routesForRelays(), route)
+		return (testsRelay || run.Name == plan.RunStepwise) && r.Baselines.judgementKey(run.Scenario) == r.Baselines.judgementKey(s)
+	}
+	return slices.ContainsFunc(r.FaultFreeRuns(), isItsRun)
 }
 
 // learnFrom keeps what the trial that counts shows about the target, apart from its verdicts.

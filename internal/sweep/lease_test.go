@@ -5,7 +5,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/gate"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -38,9 +37,9 @@ func TestALeaseIsLearnedFromATrialThatPassed(t *testing.T) {
 		if _, err := r.Worker(0).Execute(t.Context(), cells[0].Scenario, c.options); err != nil {
 			t.Fatal(err)
 		}
-		visit(t, r, append(plan.WithoutChains(cells[0]), cells[1:]...))
+		visit(t, r, cells[1:])
 		if len(job.calls) != 3 || job.calls[1].options.MoveTimeEarly != c.early || job.calls[2].options.MoveTimeEarly != c.early {
-			t.Errorf("%s: the cell and the chain ran as %q", name, describeCalls(job.calls[1:]))
+			t.Errorf("%s: the cells ran as %q", name, describeCalls(job.calls[1:]))
 		}
 	}
 }
@@ -56,7 +55,6 @@ func TestOnlyAPassCountsIfTheTimeWasMovedEarly(t *testing.T) {
 		"a violation":                   {gate.ForCell, afterMovingTime(loss("o1")), "early ackwait+overdue"},
 		"a warning":                     {gate.ForCell, afterMovingTime(warning()), "early ackwait+overdue"},
 		"a violation at the usual time": {gate.ForCell, loss("o1"), "early"},
-		"a chain with a violation":      {gate.ForChain, afterMovingTime(loss("o1")), "early ackwait+overdue"},
 		"a replay":                      {gate.ForReplay, afterMovingTime(loss("o1")), "-"},
 	} {
 		r, job := newFakeRun(t, inOrder(c.first, answer{}))

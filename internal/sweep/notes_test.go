@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -20,8 +19,8 @@ func noteTexts(notes []properties.Note) (texts []string) {
 
 func TestARunKeepsEachNoteOnce(t *testing.T) {
 	r, _ := newFakeRun(t, inOrder(late("An event was 30 s late."), late("An event was 29 s late."), late("An effect was late.")))
-	cells := killCells(t, "a", "b", "c", "d") // the last two share a chain
-	visit(t, r, append(plan.WithoutChains(cells[:2]...), cells[2:]...))
+	cells := killCells(t, "a", "b", "c", "d")
+	visit(t, r, cells)
 	wantEqual(t, "notes", noteTexts(r.Result().Notes), "An event was 30 s late.", "An effect was late.")
 }
 

@@ -79,13 +79,6 @@ func (m *progressMeter) countStarts(starts report.Starts) {
 	m.starts = m.starts.Plus(starts)
 }
 
-// countChainedCells adds n to the number of trials, because the progress counts each cell of a chain as one trial.
-func (m *progressMeter) countChainedCells(n int) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.current.Trials += n
-}
-
 // update changes the progress and reports it.
 func (m *progressMeter) update(change func(*Progress)) {
 	m.mu.Lock()

@@ -7,7 +7,11 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 )
 
@@ -18,8 +22,8 @@ import (
 type proofsUnderWay struct {
 	mu   sync.Mutex
 	list []*proofUnderWay
-	// provenCode has the [proofUnderWay.code] of each proof that has succeeded.
-	provenCode []string
+	// laterReadsByCode has an entry for the [proofUnderWay.code] of each proof that has succeeded: all that was read while it waited.
+	laterReadsByCode map[string][]label.Label
 	// announced has the lines that the user has been told.
 	announced []string
 }
@@ -75,14 +79,40 @@ func (p *proofsUnderWay) noteResult(jobIndex int, t triage.Trial) {
 	defer p.mu.Unlock()
 	isRefuted := func(s triage.Suspect) bool { return !triage.Violates(t.Judgement, s.Property) }
 	if i := p.indexOf(jobIndex); i >= 0 && p.list[i].code != "" && !slices.ContainsFunc(p.list[i].suspects, isRefuted) {
-		p.provenCode = append(p.provenCode, p.list[i].code)
+		if p.laterReadsByCode == nil {
+			p.laterReadsByCode = map[string][]label.Label{}
+		}
+		p.laterReadsByCode[p.list[i].code] = readsAfterFault(t.History)
 	}
 }
 
-func (p *proofsUnderWay) isProven(code string) bool {
+// covers reports whether a proof of the same code holds for the trial too. It does not if anything has looked at the trial's tables while
+// that proof waited, because a sweeper may repair one route and not the other.
+func (p *proofsUnderWay) covers(code string, h []history.Event) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.Contains(p.provenCode, code)
+	reads, isProven := p.laterReadsByCode[code]
+	mayBeSwept := func(e history.Event) bool {
+		if e.Wire == nil || history.RoleOf(e.Wire.Link) != faults.App {
+			return false
+		}
+		table := label.Of(e.Wire.Label).OnlyWrittenTable()
+		return table != "" && slices.ContainsFunc(reads, func(l label.Label) bool { return l.NamesTable(table) })
+	}
+	return isProven && !slices.ContainsFunc(h, mayBeSwept)
+}
+
+// readsAfterFault includes the updates, with which a sweeper may claim its rows.
+func readsAfterFault(h []history.Event) (reads []label.Label) {
+	hasFired := false
+	for _, e := range h {
+		if hasFired = hasFired || e.Fault != nil && e.Fault.What == history.FaultFired; hasFired && e.Wire != nil {
+			if l := label.Of(e.Wire.Label).WithoutIdle(); l.CanFindRows() {
+				reads = lists.AppendNew(reads, l)
+			}
+		}
+	}
+	return reads
 }
 
 // isNews reports whether the user has yet to be told the text.
@@ -127,7 +157,7 @@ func (w Worker) needsProof(ctx context.Context, t *triage.Trial) bool {
 	if ended := w.proofs.nameCodeUnlessTaken(w.jobIndex, code); ended != nil {
 		awaitClose(ctx, ended)
 	}
-	t.IsProvenByItsLines = w.proofs.isProven(code) && len(suspects) == len(triage.ViolatedProperties(t.Judgement))
+	t.IsProvenByItsLines = w.proofs.covers(code, t.History) && len(suspects) == len(triage.ViolatedProperties(t.Judgement))
 	return !t.IsProvenByItsLines
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -50,8 +51,29 @@ func TestRoutesShareAProofOnlyIfItHasShownTheSameCode(t *testing.T) {
 			t.Fatal("only the second route should wait")
 		}
 		p.noteResult(0, triage.Trial{Judgement: result.judgement})
-		if p.isProven("mail.py:7") != wasProven || p.isProven("hook.py:9") {
-			t.Errorf("after a proof that has shown the loss (%t), the proven code is %q", wasProven, p.provenCode)
+		if p.covers("mail.py:7", nil) != wasProven || p.covers("hook.py:9", nil) {
+			t.Errorf("after a proof that has shown the loss (%t), the proven code is %q", wasProven, p.laterReadsByCode)
+		}
+	}
+}
+
+func TestARouteWhoseTableIsSweptNeedsItsOwnProof(t *testing.T) {
+	exchange := func(link, label string) history.Event {
+		return history.Event{Wire: &history.Wire{Link: link, Label: label}}
+	}
+	proof := triage.Trial{Judgement: loss("o1").judgement}
+	proof.History = []history.Event{
+		exchange("app.0/postgres", "select reviews"),
+		{Fault: &history.Fault{What: history.FaultFired}},
+		exchange("relay.0/postgres", "select translations idle"),
+	}
+	var p proofsUnderWay
+	p.beginUnlessTaken(0, []triage.Suspect{{Property: properties.NoLostEvent}})
+	p.nameCodeUnlessTaken(0, "jobs.py:7")
+	p.noteResult(0, proof)
+	for table, want := range map[string]bool{"reviews": true, "translations": false} {
+		if got := p.covers("jobs.py:7", []history.Event{exchange("app.0/postgres", "insert "+table)}); got != want {
+			t.Errorf("the proof covers the route that writes %s: %t", table, got)
 		}
 	}
 }

@@ -12,45 +12,38 @@ import (
 // queue holds the cells of a sweep and hands them out as work items. The cells that are most likely to show a bug
 // come first. A queue is safe for concurrent use.
 type queue struct {
-	createdAt time.Time
-	wakeUp    wakeUp
+	wakeUp wakeUp
 	// holdsBackOthers says after which of the first cells no item begins until that cell has ended. It is set before the first item.
 	holdsBackOthers func(plan.Cell) bool
 	// areRoutesApart lets the cell of a route hold back only the other cells of that route.
 	areRoutesApart bool
 
 	mu           sync.Mutex
-	packer       packer
 	waitingCells []plan.Cell
 	runningItems []*workItem
 	// waitingRuns are the fault-free runs that are still to be recorded. The next of them is due when itemsBeforeRun
-	// more items with cells have been handed out.
+	// more cells have been handed out.
 	waitingRuns    []plan.Run
 	itemsBeforeRun int
 	// runsToRetryAlone are recorded again as soon as no other item runs. No other item begins until they have ended.
 	runsToRetryAlone []plan.Run
-	finishedTimes    workTimes
+	// finishedCount items have taken finishedTime together.
+	finishedCount int
+	finishedTime  time.Duration
 }
 
-// workItem is what one worker does at a time: one cell in a trial of its own, or several cells
-// in a chain, or the recording of a fault-free run.
+// workItem is what one worker does at a time: a cell, or the recording of a fault-free run.
 type workItem struct {
-	faultFreeRun *plan.Run // if it is set, the item has no cells
-	cells        []plan.Cell
+	faultFreeRun *plan.Run // if it is set, the item has no cell
+	cell         plan.Cell
 	// mustRunAlone keeps other items from beginning. hasSharedMachine is true once another item has run beside this one.
 	mustRunAlone, hasSharedMachine bool
 	// heldCells return to the queue when the item has finished.
 	heldCells []plan.Cell
-	// The item still has to test cells[nextIndex:endIndex]. The cells from endIndex on were given to another item.
-	nextIndex, endIndex int
-	// startedAt is when the item was handed out. readyAt is when its processes were ready for the first cell.
-	startedAt, readyAt time.Time
+	startedAt time.Time
 }
 
-func newQueue(cells []plan.Cell, p packer) *queue {
-	p.chainFailuresByKind = map[string]int{}
-	return &queue{packer: p, createdAt: time.Now(), waitingCells: slices.Clone(cells)}
-}
+func newQueue(cells []plan.Cell) *queue { return &queue{waitingCells: slices.Clone(cells)} }
 
 // insert puts cells at a position in the queue, or at its end if the queue is shorter.
 func (q *queue) insert(position int, cells ...plan.Cell) {
@@ -60,8 +53,7 @@ func (q *queue) insert(position int, cells ...plan.Cell) {
 	q.waitingCells = slices.Insert(q.waitingCells, min(position, len(q.waitingCells)), cells...)
 }
 
-// addRuns adds fault-free runs that are to be recorded. After the given number of items with cells, runs and cells take
-// turns.
+// addRuns adds fault-free runs that are to be recorded. After the given number of cells, runs and cells take turns.
 func (q *queue) addRuns(runs []plan.Run, itemsBeforeFirstRun int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -120,25 +112,14 @@ func (q *queue) hasRunsToRecord() bool {
 	return len(q.waitingRuns)+len(q.runsToRetryAlone) > 0 || slices.ContainsFunc(q.runningItems, func(item *workItem) bool { return item.faultFreeRun != nil })
 }
 
-// countChainFailure records that a cell has made a chain fail.
-func (q *queue) countChainFailure(c plan.Cell) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.packer.chainFailuresByKind[kindOfCell(c)]++
-}
-
 // awaitWork waits until a work item is available. It returns false when all work is done.
 func (q *queue) awaitWork() bool {
-	const splitInterval = 100 * time.Millisecond // time alone makes a running chain slow enough to be split
 	for {
 		changed := q.wakeUp.next()
 		if hasWork, done := q.workStatus(); hasWork || done {
 			return !done
 		}
-		select {
-		case <-changed:
-		case <-time.After(splitInterval):
-		}
+		<-changed
 	}
 }
 
@@ -147,36 +128,31 @@ func (q *queue) workStatus() (hasWork, done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	waiting := len(q.waitingCells) + len(q.waitingRuns) + len(q.runsToRetryAlone)
-	return !q.isPaused() && (waiting > 0 || q.slowestChain() != nil), waiting+len(q.runningItems) == 0
+	return !q.isPaused() && waiting > 0, waiting+len(q.runningItems) == 0
 }
 
 // nextItem returns a work item, or nil if none is available now. The caller must pass the item to
-// [queue.finishItem] afterwards. If no cell is waiting, the new item takes the second half of the slowest chain's
-// remaining cells.
+// [queue.finishItem] afterwards.
 func (q *queue) nextItem() *workItem {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	item := &workItem{startedAt: time.Now()}
-	switch slow := q.slowestChain(); {
+	switch {
 	case q.isPaused():
 		return nil
 	case len(q.runsToRetryAlone) > 0:
 		item.faultFreeRun, q.runsToRetryAlone, item.mustRunAlone = &q.runsToRetryAlone[0], q.runsToRetryAlone[1:], true
 	case len(q.waitingCells) > 0 && q.waitingCells[0].GoesBeforeRecordings():
-		item.cells, q.waitingCells = []plan.Cell{q.waitingCells[0]}, q.waitingCells[1:]
+		item.cell, q.waitingCells = q.waitingCells[0], q.waitingCells[1:]
 		q.holdBackFor(item)
 	case len(q.waitingRuns) > 0 && (q.itemsBeforeRun <= 0 || len(q.waitingCells) == 0):
 		item.faultFreeRun, q.waitingRuns, q.itemsBeforeRun = &q.waitingRuns[0], q.waitingRuns[1:], 1
 	case len(q.waitingCells) > 0:
-		item.cells, q.waitingCells = q.packer.takeNextTrial(q.waitingCells)
+		item.cell, q.waitingCells = q.waitingCells[0], q.waitingCells[1:]
 		q.itemsBeforeRun--
-	case slow != nil:
-		half := (slow.nextIndex + slow.endIndex) / 2
-		item.cells, slow.endIndex = slow.cells[half:slow.endIndex], half
 	default:
 		return nil
 	}
-	item.endIndex = len(item.cells)
 	for _, other := range q.runningItems {
 		item.hasSharedMachine, other.hasSharedMachine = true, true
 	}
@@ -185,7 +161,7 @@ func (q *queue) nextItem() *workItem {
 }
 
 func (q *queue) holdBackFor(item *workItem) {
-	first := item.cells[0]
+	first := item.cell
 	switch _, isOfRoute := plan.RouteOfRun(first.RunName); {
 	case q.holdsBackOthers == nil || !q.holdsBackOthers(first):
 	case isOfRoute && q.areRoutesApart:
@@ -197,45 +173,6 @@ func (q *queue) holdBackFor(item *workItem) {
 	}
 }
 
-// slowestChain returns the running chain that would gain the most time if a second worker took half of its cells.
-// Another trial may have to boot, so the result is nil unless that trial shortens the sweep noticeably.
-func (q *queue) slowestChain() (slowest *workItem) {
-	const noticeablePartOfSweep = 10
-	maxSaved := max(time.Second, time.Since(q.createdAt)/noticeablePartOfSweep)
-	for _, item := range q.runningItems {
-		if item.nextIndex == 0 {
-			continue
-		}
-		start := item.readyAt.Sub(item.startedAt)
-		saved := time.Since(item.readyAt)*time.Duration((item.endIndex-item.nextIndex+1)/2)/time.Duration(item.nextIndex) - start
-		if saved > maxSaved {
-			slowest, maxSaved = item, saved
-		}
-	}
-	return slowest
-}
-
-// advanceToCell records that a chain has reached cell i. It returns false if another worker has taken over that
-// cell.
-func (q *queue) advanceToCell(item *workItem, i int) bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if item.nextIndex == 0 {
-		item.readyAt = time.Now()
-	}
-	item.nextIndex = min(max(item.nextIndex, i+1), item.endIndex)
-	return i < item.endIndex
-}
-
-// takeUntestedCells removes and returns the cells that a finished chain did not reach.
-func (q *queue) takeUntestedCells(item *workItem) []plan.Cell {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	rest := item.cells[item.nextIndex:item.endIndex]
-	item.endIndex = item.nextIndex
-	return rest
-}
-
 // finishItem removes a work item from the list of running items. The item must not add cells to the queue
 // afterwards.
 func (q *queue) finishItem(item *workItem) {
@@ -243,6 +180,15 @@ func (q *queue) finishItem(item *workItem) {
 	defer q.mu.Unlock()
 	defer q.wakeUp.notify()
 	q.waitingCells = slices.Insert(q.waitingCells, 0, item.heldCells...)
-	q.finishedTimes = q.finishedTimes.with(item, time.Now())
+	q.finishedCount, q.finishedTime = q.finishedCount+1, q.finishedTime+time.Since(item.startedAt)
 	q.runningItems = slices.DeleteFunc(q.runningItems, func(other *workItem) bool { return other == item })
+}
+
+// timeLeft estimates how long the known work will take with as many jobs as are busy now.
+func (q *queue) timeLeft() time.Duration {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	itemTime := q.finishedTime / time.Duration(max(1, q.finishedCount))
+	work := time.Duration(len(q.waitingRuns)+len(q.waitingCells)) * itemTime
+	return itemTime/2 + work/time.Duration(max(1, len(q.runningItems)))
 }

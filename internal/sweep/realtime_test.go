@@ -8,7 +8,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/sweep/gate"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -42,7 +41,7 @@ func TestAPropertyIsConfirmedOnceUnlessATimerHasFakedIt(t *testing.T) {
 	for want, answers := range map[int][]answer{1: {locked}, 3: {locked, {}, locked}} {
 		r, job := newFakeRun(t, inOrder(answers...))
 		r.Target.Drain, job.logs = targets.Drain{}, ""
-		statuses := visit(t, r, plan.WithoutChains(killCells(t, "a", "b", "c")...))
+		statuses := visit(t, r, killCells(t, "a", "b", "c"))
 		if calls := describeCalls(job.calls); strings.Count(calls, "realclock") != want || statuses[2] != report.Violated {
 			t.Errorf("%v after the trials %q, want %d on the real clock", statuses, calls, want)
 		}

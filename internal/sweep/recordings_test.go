@@ -142,7 +142,7 @@ func TestAQuickRunPassesAndCountsWhatItLeft(t *testing.T) {
 	if p := result.Points; result.Verdict != properties.Pass || p.Exercised != p.Total || result.Quick == nil || result.Quick.CellsLeft < 3*p.Total {
 		t.Errorf("%s: %+v, %+v, %q", result.Verdict, p, result.Quick, result.Why)
 	}
-	if kinds := trialKinds(job); strings.Count(kinds, "r") != 4 || len(kinds) > 15 {
+	if kinds := trialKinds(job); strings.Count(kinds, "r") != 4 || strings.Count(kinds, "f") != result.Points.Total {
 		t.Errorf("the trials are %s", kinds)
 	}
 	whole, _ := newThreeOrderRun(t, "polling", 2)
@@ -208,7 +208,7 @@ func TestAQuickRunReplaysOneViolationOfARole(t *testing.T) {
 		base.Options.Quick = quick
 		r := New(base.Target, base.Options, base.Servers, base.Pool, time.Now())
 		r.judgeHistory = job.judge
-		wantEqual(t, "statuses", visit(t, r, plan.WithoutChains(killCells(t, "a", "b", "c")...)), report.Violated, report.Violated, report.Violated)
+		wantEqual(t, "statuses", visit(t, r, killCells(t, "a", "b", "c")), report.Violated, report.Violated, report.Violated)
 		if p := r.Result().Properties[0]; len(p.Violations) != want || len(p.More) != 3-want {
 			t.Errorf("quick: %t; %d violations were replayed, and %d only listed", quick, len(p.Violations), len(p.More))
 		}

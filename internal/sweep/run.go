@@ -35,18 +35,18 @@ import (
 // harness.Options for the meaning of each field.
 type Options struct {
 	// LearnedKeys is a note on the keys that a fault-free run has added to the manifest, or "".
-	LearnedKeys                                           string
-	Orders, Depth, MaxChainLength, ExploreTrials, Replays int
-	Faults                                                []faults.Kind
-	PointFilter, Route, OutputDir, KeepLogsDir            string
-	ReplayFlags                                           []string
-	Budget, ExploreTime                                   time.Duration
-	Quick, FinishOverdueTrials, SkipSweep, StopAtFirst    bool
-	Shrink, SkipShrinking                                 bool
-	Shard                                                 report.Shard
-	Seed                                                  uint64
-	Progress                                              func(Progress)
-	Log                                                   *slog.Logger
+	LearnedKeys                                          string
+	Orders, Depth, TrialsPerBoot, ExploreTrials, Replays int
+	Faults                                               []faults.Kind
+	PointFilter, Route, OutputDir, KeepLogsDir           string
+	ReplayFlags                                          []string
+	Budget, ExploreTime                                  time.Duration
+	Quick, FinishOverdueTrials, SkipSweep, StopAtFirst   bool
+	Shrink, SkipShrinking                                bool
+	Shard                                                report.Shard
+	Seed                                                 uint64
+	Progress                                             func(Progress)
+	Log                                                  *slog.Logger
 	// Incidents take the place of the sweep, if there are any.
 	Incidents []incident.Incident
 	// Secrets are masked in the saved files, and stay out of the digest of the plan. The field may be nil.

@@ -109,7 +109,7 @@ func TestAHazardIsFollowedUpBeforeTheOtherCells(t *testing.T) {
 	for depth, want := range map[int][]string{DepthLikely: {"a", "publish", "publish publish", "a publish", "b"}, DepthSingle: {"a", "b"}} {
 		r, job := newFakeRun(t, inOrder(hazard, answer{}))
 		r.Options.Depth = depth
-		visit(t, r, plan.WithoutChains(killCells(t, "a", "b")...))
+		visit(t, r, killCells(t, "a", "b"))
 		wantEqual(t, "trials", job.executed(), want...)
 	}
 }

@@ -23,16 +23,13 @@ type scheduler struct {
 
 	mu           sync.Mutex // also protects Run.coverage, Run.runPlans and Run.hazardCount
 	secondFaults *SecondFaults
-	// unknownReasonByCell is a map from a cell's name to the reason why the cell's chain had an unknown verdict. A
-	// cell has an entry until a separate trial gives the cell a final status.
-	unknownReasonByCell map[string]string
-	progress            *cellProgress
+	progress     *cellProgress
 	// hasFollowedRecordedHazard is true once a hazard in a fault-free run has added cells.
 	hasFollowedRecordedHazard atomic.Bool
 }
 
 func newScheduler(r *Run, phase string, cells []plan.Cell, seconds *SecondFaults) *scheduler {
-	s := &scheduler{run: r, queue: newQueue(cells, packer{maxChainLength: r.Options.MaxChainLength}), secondFaults: seconds, unknownReasonByCell: map[string]string{}}
+	s := &scheduler{run: r, queue: newQueue(cells), secondFaults: seconds}
 	s.progress = newCellProgress(phase, r.progress, s.queue)
 	s.progress.add(cells)
 	return s
@@ -53,26 +50,18 @@ func (s *scheduler) runAll(ctx context.Context) error {
 		return nil
 	})
 	r.places.awaitEarlySearches(err != nil)
-	for _, why := range s.unknownReasonByCell {
-		if r.Budget.isUsedUp() { // no time was left to retest the cell in a separate trial
-			r.Findings.AddUnknownReason(why)
-		}
-	}
 	return err
 }
 
-// runItem executes a work item, unless the item's first cell no longer needs a trial.
+// runItem executes a work item, unless its cell no longer needs a trial.
 func (s *scheduler) runItem(ctx context.Context, w Worker, item *workItem) (executed bool, err error) {
 	defer s.queue.finishItem(item)
 	defer s.run.proofs.end(w.jobIndex)
 	switch {
 	case item.faultFreeRun != nil:
 		err = s.recordAndQueueCells(ctx, w.jobIndex, item)
-	case !s.needsTrial(item.cells[0]):
-		s.queue.insert(0, item.cells[1:]...)
+	case !s.needsTrial(item.cell):
 		return false, nil
-	case len(item.cells) > 1:
-		err = s.runChain(ctx, w, item)
 	default:
 		err = s.runCell(ctx, w, item)
 	}
@@ -104,14 +93,14 @@ func (s *scheduler) needsTrial(c plan.Cell) bool {
 	return false
 }
 
-// runCell executes the item's only cell, and passes the trial to triage.
+// runCell executes the item's cell, and passes the trial to triage.
 func (s *scheduler) runCell(ctx context.Context, w Worker, item *workItem) error {
-	t, err := w.ExecuteCell(ctx, item.cells[0])
+	t, err := w.ExecuteCell(ctx, item.cell)
 	if err != nil {
-		return fmt.Errorf("%s: %w", item.cells[0], err)
+		return fmt.Errorf("%s: %w", item.cell, err)
 	}
 	s.pauseIfRunWillEnd(item, t)
-	return s.finishCell(ctx, w, item.cells[0], t)
+	return s.finishCell(ctx, w, item.cell, t)
 }
 
 // pauseIfRunWillEnd leaves the processors to the replay of a violation that will probably end the run.
@@ -218,10 +207,7 @@ func cellStatusOf(t triage.Trial) (report.Status, string) {
 
 // setCellStatus stores the final status of a cell.
 func (s *scheduler) setCellStatus(c plan.Cell, status report.Status, reason string) {
-	s.withLock(func() {
-		delete(s.unknownReasonByCell, c.String())
-		s.run.coverage.setCellStatus(c, status, reason)
-	})
+	s.withLock(func() { s.run.coverage.setCellStatus(c, status, reason) })
 	if status == report.NotApplicable {
 		s.progress.remove(c)
 	} else {

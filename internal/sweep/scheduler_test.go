@@ -7,13 +7,12 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
 func TestCellsAreVisitedInOrderAndGetTheirStatus(t *testing.T) {
 	answers := map[string]answer{"lost": loss("o1"), "missed": notFired(), "open": unknown("so"), "broken": {err: errServer}}
 	r, job := newFakeRun(t, func(c call) answer { return answers[labelsOf(c.scenario)] })
-	got := visit(t, r, plan.WithoutChains(killCells(t, "fine", "lost", "missed", "open", "broken")...))
+	got := visit(t, r, killCells(t, "fine", "lost", "missed", "open", "broken"))
 	wantEqual(t, "statuses", got, report.Exercised, report.Violated, report.NotReached, report.Exercised, report.NotReached)
 	wantEqual(t, "trials", slices.Compact(job.executed()), "fine", "lost", "missed", "open", "broken", "")
 	if violations, unknownTrials := r.Findings.Counts(); violations != 1 || unknownTrials != 3 {
@@ -23,7 +22,7 @@ func TestCellsAreVisitedInOrderAndGetTheirStatus(t *testing.T) {
 
 func TestAPointThatAlreadyFailsIsNotVisitedForAnotherOrder(t *testing.T) {
 	r, job := newFakeRun(t, inOrder(loss("o1")))
-	cells := plan.WithoutChains(killCells(t, "commit", "commit")...)
+	cells := killCells(t, "commit", "commit")
 	cells[1].Fault.At.N = 2
 	wantEqual(t, "statuses", visit(t, r, cells), report.Violated, report.NotApplicable)
 	wantEqual(t, "trials", job.executed(), "commit")
@@ -32,13 +31,13 @@ func TestAPointThatAlreadyFailsIsNotVisitedForAnotherOrder(t *testing.T) {
 func TestStopAtFirstLeavesTheOtherCellsUntried(t *testing.T) {
 	r, _ := newFakeRun(t, inOrder(answer{}, loss("o1")))
 	r.Options.StopAtFirst = true
-	wantEqual(t, "statuses", visit(t, r, plan.WithoutChains(killCells(t, "a", "b", "c")...)), report.Exercised, report.Violated, report.NotTried)
+	wantEqual(t, "statuses", visit(t, r, killCells(t, "a", "b", "c")), report.Exercised, report.Violated, report.NotTried)
 	wantEqual(t, "not tried", r.Result().NotTried, report.LeftOut{Reason: report.ReasonStopped, Cells: 1})
 }
 
 func TestASecondFaultThatDoesNotFireIsNotApplicable(t *testing.T) {
 	r, _ := newFakeRun(t, inOrder(notFired()))
-	cells := plan.WithoutChains(killCells(t, "a")...)
+	cells := killCells(t, "a")
 	cells[0].IsSecondFault = true
 	wantEqual(t, "statuses", visit(t, r, cells), report.NotApplicable)
 }
@@ -47,14 +46,14 @@ func TestASecondFaultThatLeaksIsNotReached(t *testing.T) {
 	leak := unknown("a proxy forwarded bytes")
 	leak.events = []history.Event{{Kind: history.KindFault, Fault: &history.Fault{What: history.FaultNotFired}}}
 	r, _ := newFakeRun(t, inOrder(leak))
-	cells := plan.WithoutChains(killCells(t, "a")...)
+	cells := killCells(t, "a")
 	cells[0].IsSecondFault = true
 	wantEqual(t, "statuses", visit(t, r, cells), report.NotReached)
 }
 
 func TestEveryCellIsVisitedOnceOnSeveralJobs(t *testing.T) {
 	r, job := newFakeRun(t, func(call) answer { return answer{} })
-	r.Pool.Jobs, r.Options.MaxChainLength = []Job{job, job, job}, 2
+	r.Pool.Jobs = []Job{job, job, job}
 	var done []int
 	r.Options.Progress = func(p Progress) { done = append(done, p.Done) }
 	labels := strings.Fields("a b c d e f g")
@@ -75,7 +74,7 @@ func TestTheLastReadGetsTheFaultOfOneThatNeverCame(t *testing.T) {
 		}
 		return a
 	})
-	cells := plan.WithoutChains(killCells(t, "select outbox")...)
+	cells := killCells(t, "select outbox")
 	cells[0].Fault.At.N = 2
 	wantEqual(t, "statuses", visit(t, r, cells), report.NotApplicable)
 	if violations, _ := r.Findings.Counts(); violations != 1 {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/properties"
@@ -32,10 +33,10 @@ type SecondFaults struct {
 	// selectFirstFaults returns the cells after whose fault second faults are injected. It is nil if there are none.
 	selectFirstFaults func([]plan.Cell) []plan.Cell
 	isFirstFaultCell  map[string]bool // true for each cell that selectFirstFaults has returned
+	// isRecoveryPlanned has the [plan.DescribeRecovery] of the trials of those cells.
+	isRecoveryPlanned map[string]bool
 	// planRecovery returns the second faults for the trial of such a cell.
 	planRecovery func(plan.Recording) []plan.Cell
-	// stepwise is the recording that the segments of second faults count their points from.
-	stepwise plan.Recording
 	// Each of the two races is tested once.
 	hasListenRace, hasDuplicateRace bool
 	// isConsumerConcurrent is true once a recording has shown a consumer that works on several messages at once.
@@ -56,7 +57,7 @@ func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
 
 // newSecondFaults returns a planner that knows no recording yet.
 func newSecondFaults(o Options) *SecondFaults {
-	s := &SecondFaults{isFirstFaultCell: map[string]bool{}}
+	s := &SecondFaults{isFirstFaultCell: map[string]bool{}, isRecoveryPlanned: map[string]bool{}}
 	everyKind := func(rec plan.Recording) []plan.Cell { return plan.RecoveryCells(rec, MaxSecondFaults) }
 	switch {
 	case o.Depth == DepthPairs:
@@ -81,10 +82,8 @@ func (s *SecondFaults) addRun(rec plan.Recording, cells []plan.Cell) (released [
 	if s.selectFirstFaults == nil {
 		return nil
 	}
-	if rec.Run.Name == plan.RunStepwise {
-		s.stepwise = rec
-	}
-	for _, c := range s.selectFirstFaults(slices.DeleteFunc(slices.Clone(cells), func(c plan.Cell) bool { return plan.IsOperationRun(c.RecordedRun()) })) {
+	ofRoutes := lists.Keep(cells, func(c plan.Cell) bool { return c.MayHaveOwnRepair })
+	for _, c := range append(ofRoutes, s.selectFirstFaults(lists.Keep(cells, func(c plan.Cell) bool { return !plan.IsOperationRun(c.RecordedRun()) }))...) {
 		if c.RunName == rec.Run.Name {
 			s.isFirstFaultCell[c.String()] = true
 		}
@@ -110,7 +109,11 @@ func (s *SecondFaults) CellsAfter(c plan.Cell, t triage.Trial) (cells []plan.Cel
 	rec := recordingOf(c, t)
 	rec.History = history.BeforeProbes(rec.History)
 	if s.GetsSecondFaults(c) {
-		cells = plan.WithSegments(s.planRecovery(rec), s.stepwise)
+		recovery := plan.DescribeRecovery(rec)
+		if !c.MayHaveOwnRepair || !s.isRecoveryPlanned[recovery] {
+			cells = s.planRecovery(rec)
+		}
+		s.isRecoveryPlanned[recovery] = s.isRecoveryPlanned[recovery] || c.Fault.Do == faults.Cut
 	}
 	cells = append(cells, plan.AbandonedRowCells(rec)...)
 	if !s.hasListenRace {
@@ -122,17 +125,6 @@ func (s *SecondFaults) CellsAfter(c plan.Cell, t triage.Trial) (cells []plan.Cel
 		cells, s.hasDuplicateRace = append(cells, race...), len(race) > 0
 		if len(s.concurrentDuplicateRace) == 0 {
 			s.concurrentDuplicateRace = plan.DuplicateRaceCells(rec, true)
-		}
-	}
-	return cells
-}
-
-// runFirstFaultsSeparately makes each cell that gets second faults run in a separate trial, or lead its chain. It
-// returns all cells.
-func (s *SecondFaults) runFirstFaultsSeparately(cells []plan.Cell) []plan.Cell {
-	for i, c := range cells {
-		if s.GetsSecondFaults(c) {
-			cells[i].Segment = nil
 		}
 	}
 	return cells

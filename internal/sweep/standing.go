@@ -9,7 +9,7 @@ import (
 
 // SystemUse says whether the run's trials may share their processes. With --chain 1, each one boots.
 func (r *Run) SystemUse() trial.SystemUse {
-	if r.Options.MaxChainLength == 1 || len(r.Options.Incidents) > 0 {
+	if r.Options.TrialsPerBoot == 1 || len(r.Options.Incidents) > 0 {
 		return trial.BootAndEnd
 	}
 	return trial.ReuseSystem

@@ -1,11 +1,11 @@
 package sweep
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -44,27 +44,27 @@ func TestOnlyACleanPassCountsFromAStandingSystem(t *testing.T) {
 			return answer{}
 		})
 		job.hasStandingSystem = true
-		wantEqual(t, name, visit(t, r, plan.WithoutChains(killCells(t, "a", "b", "c")...)), report.Exercised, report.Exercised, report.Exercised)
+		wantEqual(t, name, visit(t, r, killCells(t, "a", "b", "c")), report.Exercised, report.Exercised, report.Exercised)
 		if got := usesOf(job); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-func TestEachCellBootsWithChainsOfOne(t *testing.T) {
+func TestEachCellBootsWithOneTrialPerBoot(t *testing.T) {
 	r, job := newFakeRun(t, inOrder(answer{}))
-	job.hasStandingSystem, r.Options.MaxChainLength = true, 1
-	visit(t, r, plan.WithoutChains(killCells(t, "a", "b")...))
+	job.hasStandingSystem, r.Options.TrialsPerBoot = true, 1
+	visit(t, r, killCells(t, "a", "b"))
 	if got := usesOf(job); got != "boot boot" {
 		t.Errorf("got %q", got)
 	}
 }
 
-func TestARaceInAChainInAStandingSystemIsNotDropped(t *testing.T) {
+func TestARaceInAStandingSystemIsNotDropped(t *testing.T) {
 	r, job := newFakeRun(t, inOrder(loss("o1"), answer{}))
 	job.hasStandingSystem, job.logs = true, ""
 	visit(t, r, killCells(t, "a", "b"))
-	if result := r.Result(); result.Verdict != properties.UnknownResult || !strings.Contains(strings.Join(result.Why, " "), "may be a race") {
-		t.Errorf("the verdict is %s, because %q", result.Verdict, result.Why)
+	if result := r.Result(); result.Verdict != properties.UnknownResult || !strings.Contains(fmt.Sprint(result.Properties), "may be a race") {
+		t.Errorf("the verdict is %s, because %+v", result.Verdict, result.Properties)
 	}
 }

@@ -97,7 +97,7 @@ func (s *scheduler) queueCellsOf(ctx context.Context, rec plan.Recording) error 
 		r.addRunPlan(run)
 		all := plan.Order(r.runPlans, o)
 		races := s.secondFaults.addRun(rec, all)
-		own := s.secondFaults.runFirstFaultsSeparately(r.selectShardCells(slices.Clone(run.Cells)))
+		own := r.selectShardCells(slices.Clone(run.Cells))
 		s.progress.add(own)
 		s.queue.mergeCells(own, all)
 		s.queueSecondFaults(plan.LikeliestCells, races)
@@ -170,22 +170,16 @@ func (r *Run) planOptions() plan.Options {
 		}
 	}
 	return plan.Options{
-		Faults: r.Options.Faults, PointFilter: r.Options.PointFilter, HasSingleOrder: r.Options.Orders == 1, UsesChains: r.Options.MaxChainLength > 1,
+		Faults: r.Options.Faults, PointFilter: r.Options.PointFilter, HasSingleOrder: r.Options.Orders == 1, OmitsAlikeCells: r.Options.TrialsPerBoot != 1,
 		AutoCommitInterval: r.Servers.AutoCommitInterval, LeaseByRole: leases, HarnessWritesOrders: len(r.Target.App.SQL) > 0,
 		Broker: r.Servers.Broker, CannotSilence: r.Servers.CannotSilence, Quick: r.Options.Quick,
 		HasOwnConsumer: !r.Target.HasBuiltinConsumer(), FailedBefore: r.failedBefore, RoutesForRelays: r.routesForRelays(), RouteByName: r.routeShapes(),
 	}
 }
 
-// PlannedTrials returns the sweep's cells, grouped by the trial that will execute them. It assumes that no chain
-// fails or is split. Second faults are not included.
-func (r *Run) PlannedTrials() (trials [][]plan.Cell) {
-	cells := slices.DeleteFunc(r.planCells().Cells, r.cannotAfford)
-	q := newQueue(r.NewSecondFaults(cells).runFirstFaultsSeparately(cells), packer{maxChainLength: r.Options.MaxChainLength})
-	for item := q.nextItem(); item != nil; item = q.nextItem() {
-		trials = append(trials, item.cells)
-	}
-	return trials
+// PlannedCells returns the cells that the sweep will test, without second faults.
+func (r *Run) PlannedCells() []plan.Cell {
+	return slices.DeleteFunc(r.planCells().Cells, r.cannotAfford)
 }
 
 // selectShardCells returns the cells that belong to this run's shard. It marks the other cells in the crash matrix

@@ -93,35 +93,10 @@ func TestStallsLeaveRoomForALoss(t *testing.T) {
 		}
 		return loss("o1")
 	})
-	visit(t, r, plan.WithoutChains(killCells(t, append(stalls, "g")...)...))
+	visit(t, r, killCells(t, append(stalls, "g")...))
 	if p := r.Result().Properties; len(p) != 2 || len(p[0].Violations) != 5 || len(p[0].More) != 1 || len(p[1].Violations) != 1 {
 		t.Errorf("%+v", p)
 	}
-}
-
-func TestAChainThatEndsInAWarningKeepsItsLaterCells(t *testing.T) {
-	r, job := newFakeRun(t, func(c call) answer {
-		switch all := c.scenario.All(); labelsOf(c.scenario) {
-		case "a b", "b":
-			return stall(properties.SurvivesSilentConnections, all[len(all)-1].Workload[0].Place.Order)
-		}
-		return losesAt("c", false)(c)
-	})
-	job.endsChainAt = "b"
-	wantEqual(t, "statuses", visit(t, r, killCells(t, "a", "b", "c")), report.Exercised, report.Exercised, report.Violated)
-	wantEqual(t, "trials", job.executed(), "a b", "b", "a c", "c", "a")
-}
-
-func TestALossInAChainIsBlamedBeforeAWarning(t *testing.T) {
-	r, job := newFakeRun(t, func(c call) answer {
-		a := losesAt("b", false)(c)
-		if labelsOf(c.scenario) == "a b" {
-			a.judgement.Results = append(stall(properties.SurvivesSilentConnections, c.scenario.Segments[0].Workload[0].Place.Order).judgement.Results, a.judgement.Results...)
-		}
-		return a
-	})
-	visit(t, r, killCells(t, "a", "b"))
-	wantEqual(t, "first trials", job.executed()[:2], "a b", "b")
 }
 
 func TestAReplayReportsTheTrialWithTheWarning(t *testing.T) {
@@ -129,22 +104,5 @@ func TestAReplayReportsTheTrialWithTheWarning(t *testing.T) {
 	replayed, err := r.Replay(t.Context(), silenceCells(t, "postgres", "a")[0].Scenario, 3)
 	if err != nil || replayed.Passed != 3 || replayed.Unclaimed != 1 || !triage.HasWarning(replayed.Judgement) {
 		t.Errorf("%+v: %v", replayed, err)
-	}
-}
-
-func TestAChainIsReportedOnlyForTheFirstWarning(t *testing.T) {
-	for isFirst, wantOthers := range map[bool]int{true: 1, false: 0} {
-		r, _ := newFakeRun(t, func(c call) answer {
-			if segments := c.scenario.Segments; len(segments) > 0 {
-				return stall(properties.PositionNeverPassesDelivery, segments[0].Workload[0].Place.Order)
-			} else if labelsOf(c.scenario) == "alone" && !isFirst {
-				return stall(properties.PositionNeverPassesDelivery, "o1")
-			}
-			return answer{}
-		})
-		visit(t, r, append(plan.WithoutChains(killCells(t, "alone")...), killCells(t, "a", "b")...))
-		if v := r.Result().Properties[0].Violations; len(v) != 1 || v[0].Others != wantOthers {
-			t.Errorf("if the chain's warning is the first (%t), the warnings are %+v", isFirst, v)
-		}
 	}
 }

@@ -45,7 +45,7 @@ func (w Worker) Execute(ctx context.Context, s scenario.Scenario, o trial.Option
 	return w.executeFor(ctx, s, gate.ForAnyVerdict, o)
 }
 
-// ExecuteCell executes a cell in a trial of its own.
+// ExecuteCell executes a cell.
 func (w Worker) ExecuteCell(ctx context.Context, c plan.Cell) (triage.Trial, error) {
 	purpose := gate.ForCell
 	if c.FollowsHazard {
@@ -53,6 +53,13 @@ func (w Worker) ExecuteCell(ctx context.Context, c plan.Cell) (triage.Trial, err
 	}
 	q := w.run.newQuestion(c.Scenario, purpose, trial.Options{})
 	q.SkipsFirstUse = w.run.Options.Quick && c.MayBeOfDriver()
+	switch {
+	case !c.NeedsNewProcess:
+	case c.Fault.Target().Is(faults.App):
+		q.NewApp = true
+	default:
+		q.System = q.System.OnBoot()
+	}
 	t, err := w.answer(ctx, q)
 	if t.FollowsHazard = c.FollowsHazard; w.proofs != nil {
 		w.proofs.noteResult(w.jobIndex, t)
@@ -79,7 +86,7 @@ func (w Worker) executeOnJob(ctx context.Context, s scenario.Scenario, o trial.O
 	if why := w.run.whyRouteDoesNotFit(s); why != "" {
 		return trial.Outcome{}, &trial.TargetError{Stage: target.StageOrder, What: "the scenario is not applicable: " + why}
 	}
-	o.Route = w.run.routeOf(s)
+	o.Route, o.TrialsPerBoot = w.run.routeOf(s), w.run.Options.TrialsPerBoot
 	out, err := w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
 	w.run.pendingControl.addTrial(out.History)
 	w.run.progress.countStarts(report.StartsOf(out.History))
@@ -97,9 +104,6 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 		return triage.Trial{}, interruption
 	}
 	t := triage.Trial{Outcome: out, Scenario: s, Judgement: judgement, IsShortened: o.IsRecheck || history.WasShortened(out.History)}
-	if o.ShouldRunSegment != nil && out.History != nil {
-		t.Scenario = out.PlayedScenario
-	}
 	skipped, _ := history.SkippedTime(out.History)
 	if !out.NeedsRealClock {
 		w.run.skippedTime.Add(int64(skipped))
@@ -188,7 +192,7 @@ func (w Worker) ReplayCommand(s scenario.Scenario) string {
 		runs = w.run.runsOf(route)
 	}
 	for _, run := range runs {
-		if len(s.Segments)+len(s.Pooler) > 0 || s.Sequences > 0 || s.Watch != "" || s.Pace != run.Scenario.Pace || s.Replicas != run.Scenario.Replicas || !reflect.DeepEqual(s.Workload, run.Scenario.Workload) {
+		if len(s.Segments)+len(s.Pooler) > 0 || s.Sequences > 0 || s.Watch != "" || !isSamePace(s.Pace, run.Scenario.Pace) || s.Replicas != run.Scenario.Replicas || !reflect.DeepEqual(s.Workload, run.Scenario.Workload) {
 			continue
 		}
 		words := []string{"replay", faults.FormatFaults(s.Faults), "--target", target, "--run", run.Name, "--orders", orders}
@@ -205,3 +209,6 @@ func (w Worker) ReplayCommand(s scenario.Scenario) string {
 	}
 	return ""
 }
+
+// isSamePace takes held relays for those that start late, which the command line can name.
+func isSamePace(a, b scenario.Pace) bool { return a == b || a.PilesUpOrders() && b.PilesUpOrders() }

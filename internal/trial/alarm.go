@@ -123,7 +123,7 @@ func (t *trial) readAlarmAfterDrain(ctx context.Context, isComplete bool) error 
 	case isComplete && t.limits.DryRun: // only a dry run may ask a role, whose queries would shift the numbers of a fault's point
 		t.alarm.ReadWhileIdle(ctx)
 	case !isComplete || !t.watchesAlarm():
-	case !t.limits.HasFaults && len(t.playedSegments) == len(t.scenario.All()):
+	case !t.limits.HasFaults && t.segmentIndex == len(t.scenario.Segments):
 		return t.alarm.WatchAtRest(ctx, history.AlarmWhileIdle)
 	default:
 		return t.alarm.WatchAtRest(ctx, history.AlarmAfterDrain)

@@ -189,6 +189,7 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 		return Outcome{}, err
 	}
 	s := t.system
+	s.trialCount++
 	detach := context.AfterFunc(ctx, func() { s.cancel(context.Cause(ctx)) })
 	out.LogsDir, out.IsFromStandingSystem = s.logsDir, t.isInStandingSystem
 	err = j.runInSystem(ctx, t, &out)
@@ -240,14 +241,14 @@ func (j *Job) runInSystem(ctx context.Context, t *trial, out *Outcome) error {
 	if err == nil && t.live == nil && !t.limits.HasFaults {
 		t.workload.NoteCommitStyle()
 	}
-	out.PlayedScenario, out.History = t.playedScenario(), t.finishHistory()
+	out.History = t.finishHistory()
 	if err == nil && t.live == nil && t.keepsSystem {
 		if t.isInStandingSystem {
 			out.Stray = t.system.past.FindStray(out.History, t.commitLog.Route.Attribution())
 		}
 		t.system.past.Add(out.History)
 	}
-	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
+	out.Observations, out.IsVerdictImpossible = t.notes.Observations(), t.drain.IsVerdictImpossible
 	out.WasEventPassedOver, out.HasSeemedLost, out.NeedsRealClock = t.drain.WasEventPassedOver, t.drain.HasSeemedLost, t.skipper.IsSpoiled()
 	out.Observations.Refused, out.Observations.RefusedTLSByRole = t.instances.DescribeRefused(), t.instances.RefusedTLSByRole()
 	out.Observations.RefusedOfPublisher = t.instances.RefusedAddrsOf(j.launcher.PublisherRole())
@@ -339,6 +340,8 @@ type Options struct {
 	IsEnough func([]properties.Event) bool
 	// System says whether the trial may use the job's standing system, and leave one. See [Outcome.IsFromStandingSystem].
 	System SystemUse
+	// TrialsPerBoot limits how many trials use one system. Zero is no limit.
+	TrialsPerBoot int
 	// NewApp restarts the app of a standing system, because it remembers the request.
 	NewApp bool
 	// IsUrgent sends the first request at the very time of State, which takes a boot. Its signature may last only seconds.
@@ -347,10 +350,6 @@ type Options struct {
 	State *State
 	// Learned is what the fault-free trial of the operations has shown, for a scenario that names operations.
 	Learned history.Learned
-	// ShouldRunSegment is an optional function that decides whether to run a segment. The trial calls the function
-	// before each element of the scenario's Segments, with that element's index. If the function is set, the last
-	// faults of a segment are taken out of it if they do not fire. See [Outcome.PlayedScenario].
-	ShouldRunSegment func(segment int) bool
 	// ShouldGiveUp is an optional function that cancels the trial by returning true. A background goroutine calls
 	// the function regularly until the outbox has drained. The parameter overdue is true if an event or an effect
 	// has been missing for longer than the delivery deadline, and stays true after a probe that disturbs the target.
@@ -382,15 +381,10 @@ func (o Options) ShortensWaitsAt(now outlook.Outlook, isInStandingSystem bool) b
 // Outcome is the result of one trial.
 type Outcome struct {
 	History []properties.Event
-	// PlayedScenario is the scenario without the segments that [Options.ShouldRunSegment] skipped. The history shows a run
-	// of this scenario.
-	PlayedScenario scenario.Scenario
 	// Took is the real time of the trial, with its boot.
 	Took time.Duration
 	// LogsDir is the folder with the log of each instance. The job removes the folder at its next boot.
 	LogsDir string
-	// DrainedSegmentCount is the number of segments in which all faults fired and the outbox then drained.
-	DrainedSegmentCount int
 	// Observations holds sample messages, broker settings and errors for a diagnosis. The field is set in a dry run. It is
 	// also set in a fault-free trial if [Config.CannotBeJudged] is not nil.
 	Observations Observations

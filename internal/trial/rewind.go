@@ -22,7 +22,14 @@ func (s *system) rewind(ctx context.Context, l *target.Launcher, next *trial, st
 	if err := s.checkNothingIsLeft(ctx); err != nil {
 		return err
 	}
-	mustStartAnew := func(id faults.Instance) bool { return s.mustStartAnew(next, id) }
+	slots, err := s.slots(ctx)
+	if err != nil {
+		return err
+	}
+	mustStartAnew := func(id faults.Instance) bool {
+		readsLog := len(slots) > 0 && id.Is(l.PublisherRole()) // it would take the restored rows for new ones
+		return readsLog || s.mustStartAnew(next, id)
+	}
 	if err := t.instances.UseOnly(target.InstanceCountByRole(l.Target, next.scenario), mustStartAnew); err != nil {
 		return err
 	}
@@ -34,6 +41,11 @@ func (s *system) rewind(ctx context.Context, l *target.Launcher, next *trial, st
 	}
 	if err := s.rewindDatabases(ctx, state); err != nil {
 		return err
+	}
+	if len(slots) > 0 {
+		if err := s.skipSlotsPastRestore(ctx); err != nil {
+			return err
+		}
 	}
 	if err := errors.Join(s.launcher.RestoreFiles(state.files), s.launcher.RestoreKeys(ctx, t.instances, state.keys)); err != nil {
 		return err
@@ -48,11 +60,6 @@ func (s *system) checkNothingIsLeft(ctx context.Context) error {
 	if !t.proxyBoard.CanRenew() {
 		return errors.New("a connection cannot serve another trial")
 	}
-	if db, ok := t.db.(database.Slotted); ok {
-		if slots, err := db.Slots(ctx); err != nil || len(slots) > 0 {
-			return errors.Join(err, errors.New("the reader of a replication slot would take the restored rows for new ones"))
-		}
-	}
 	if s.launcher.Stack.Broker.Descriptor().MayBeCache { // its messages are keys
 		return nil
 	}
@@ -61,6 +68,31 @@ func (s *system) checkNothingIsLeft(ctx context.Context) error {
 		return fmt.Errorf("the broker still holds messages for %s", consumers[i].Name)
 	}
 	return err
+}
+
+func (s *system) slots(ctx context.Context) ([]database.Slot, error) {
+	if db, hasSlots := s.trial.Load().db.(database.Slotted); hasSlots {
+		return db.Slots(ctx)
+	}
+	return nil, nil
+}
+
+// skipSlotsPastRestore waits until the server has noticed that the readers are dead. It gives up if a reader is no relay, and so still runs.
+func (s *system) skipSlotsPastRestore(ctx context.Context) error {
+	const looks, interval = 200, 5 * time.Millisecond
+	for range looks {
+		slots, err := s.slots(ctx)
+		if err != nil {
+			return err
+		}
+		if db, hasSlots := s.trial.Load().db.(database.Slotted); hasSlots && !slices.ContainsFunc(slots, func(slot database.Slot) bool { return slot.IsActive }) {
+			return db.SkipToEndOfLog(ctx)
+		}
+		if err := wait.Sleep(ctx, interval); err != nil {
+			return err
+		}
+	}
+	return errors.New("a replication slot still has a reader")
 }
 
 // advanceClockTo keeps the rows of a state from lying in the future.

@@ -17,14 +17,10 @@ import (
 // playSegments runs the scenario's segments in order. A segment begins only after all faults of the previous
 // segment have fired and ended, and the outbox has drained. Otherwise the remaining segments are skipped.
 func (t *trial) playSegments(ctx context.Context) error {
-	all, want := t.scenario.All(), t.options.ShouldRunSegment
-	for i, s := range all {
-		if i > 0 && want != nil && !want(i-1) {
-			continue
-		}
-		at := len(t.playedSegments)
-		t.playedSegments = append(t.playedSegments, s)
-		if err := t.playSegmentForAlarm(ctx, at, s); err != nil || i == len(all)-1 {
+	all := t.scenario.All()
+	for at, s := range all {
+		t.segmentIndex = at
+		if err := t.playSegmentForAlarm(ctx, at, s); err != nil || at == len(all)-1 {
 			return err
 		}
 		result, complete, err := t.drain.WaitAtEnd(ctx)
@@ -33,9 +29,6 @@ func (t *trial) playSegments(ctx context.Context) error {
 		}
 		if err != nil {
 			return err
-		}
-		for played := &t.playedSegments[at]; want != nil && len(played.Faults) > 0 && t.proxyBoard.RemoveLastCancelledFault(); {
-			played.Faults = played.Faults[:len(played.Faults)-1]
 		}
 		if drained := complete && result.Restless+result.Requeued == ""; !drained || t.drain.HasUnfiredFault() {
 			t.segmentSkipReason = fmt.Sprintf("segment %d %s, and the later segments were left out", at, t.explainIncompleteSegment(result))
@@ -46,7 +39,6 @@ func (t *trial) playSegments(ctx context.Context) error {
 			t.recordDrain(result)
 			return nil
 		}
-		t.drainedSegmentCount++
 	}
 	return nil
 }
@@ -143,19 +135,11 @@ func (t *trial) explainIncompleteSegment(result properties.Drain) string {
 	return text
 }
 
-// playedScenario returns the scenario against which the history is judged.
-func (t *trial) playedScenario() scenario.Scenario {
-	if t.options.ShouldRunSegment == nil || len(t.playedSegments) == 0 {
-		return t.scenario
-	}
-	return t.scenario.Made(t.playedSegments)
-}
-
 // recordUnfiredFaults records each fault that never fired, with the reason. The faults of skipped segments are
 // recorded too.
 func (t *trial) recordUnfiredFaults() {
 	armed := t.proxyBoard.FaultStatuses()
-	for i, f := range t.playedScenario().AllFaults() {
+	for i, f := range t.scenario.AllFaults() {
 		why, isImpossible := t.segmentSkipReason, false
 		if i < len(armed) {
 			if armed[i].Fired() {

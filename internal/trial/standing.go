@@ -83,6 +83,9 @@ func (j *Job) takeSystem(ctx context.Context, t *trial) (*system, error) {
 }
 
 func (s *system) fits(l *target.Launcher, t *trial) bool {
+	if limit := t.options.TrialsPerBoot; limit > 0 && s.trialCount >= limit {
+		return false
+	}
 	g := s.trial.Load().instances
 	if s.isOnClock != t.isOnClock || s.isOfRoutes != t.isOfRoutes() || s.ctx.Err() != nil {
 		return false

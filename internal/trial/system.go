@@ -34,6 +34,7 @@ type system struct {
 
 	// isRunning is true if a trial has left the processes alive.
 	isRunning         bool
+	trialCount        int
 	past              Past
 	startupByInstance map[faults.Instance]startup
 	// stateAfterStartup is what the trials of orders begin from.

@@ -93,9 +93,8 @@ type trial struct {
 	// publishHeld is closed while [trial.delayPublishes] holds a publish back.
 	publishHeld atomic.Pointer[<-chan struct{}]
 
-	playedSegments      []scenario.Segment
-	drainedSegmentCount int    // the number of segments in which all faults fired and the outbox then drained
-	segmentSkipReason   string // why the remaining segments were skipped; empty if no segment was skipped
+	segmentIndex      int    // the segment that is being played
+	segmentSkipReason string // why the remaining segments were skipped; empty if no segment was skipped
 	// isDrainResultRecorded is true if a segment failed to drain, and the history already has the result of that wait as
 	// evidence. The later segments are then skipped.
 	isDrainResultRecorded bool
@@ -226,9 +225,6 @@ func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) 
 	if err != nil {
 		return false, err
 	}
-	if complete && !t.drain.HasUnfiredFault() {
-		t.drainedSegmentCount++
-	}
 	t.isAtRest = IsAtRest(result, complete, t.prober.HasRestarted)
 	t.recordDrain(result)
 	return complete, t.readAlarmAfterDrain(ctx, complete)
@@ -293,7 +289,7 @@ func (t *trial) finishHistory() []properties.Event {
 	}
 	t.recorder.Add(properties.Event{Kind: properties.KindEnd})
 	events := slices.Clip(t.recorder.History()) // the recorder of a standing system goes on
-	WriteScenarioToHeader(events[0].Trial, t.playedScenario())
+	WriteScenarioToHeader(events[0].Trial, t.scenario)
 	events[0].Trial.Orders = slices.Concat(withOperations(events[0].Trial.Orders, t.commitLog.Operations), t.trafficOrders[:t.placedTrafficCount], t.prober.PlacedOrders)
 	for _, e := range events {
 		t.ledgers.ResolveOrderTokens(e)

@@ -29,16 +29,3 @@ func (b *Board) ScheduleNextSegmentFaults(fs []faults.Fault) error {
 	b.startFaultTimers()
 	return nil
 }
-
-// RemoveLastCancelledFault removes the most recently added fault if that fault was cancelled and had no effect. It reports whether
-// it removed the fault. The next fault then reuses the index.
-func (b *Board) RemoveLastCancelledFault() bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	last := len(b.faults) - 1
-	if last < 0 || b.faults[last].state != StateDisarmed || len(b.faults[last].fault.Drop) > 0 {
-		return false
-	}
-	b.faults = b.faults[:last]
-	return true
-}

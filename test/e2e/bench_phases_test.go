@@ -126,9 +126,9 @@ func BenchmarkPhases(b *testing.B) {
 	b.Run("sweep", func(b *testing.B) {
 		var scenarios []scenario.Scenario
 		for _, e := range list {
-			scenarios = append(scenarios, e.scenario())
+			scenarios = append(scenarios, e.Scenario)
 		}
-		row(b, "the sweep, with chains", scenarios)
+		row(b, "the sweep", scenarios)
 	})
 	fmt.Println(table.String())
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/internal/wire/natswire"
@@ -97,15 +98,15 @@ func BenchmarkProxies(b *testing.B) {
 	logs := b.TempDir()
 	for _, kind := range []faults.Kind{faults.Kill, faults.Cut} {
 		b.Run(string(kind), func(b *testing.B) {
-			trials := make([]trialCells, speedTrials*len(r.Pool.Jobs))
+			trials := make([]plan.Cell, speedTrials*len(r.Pool.Jobs))
 			for i := range trials {
-				trials[i] = trialCells{likeliestCell(b, list, kind)}
+				trials[i] = likeliestCell(b, list, kind)
 			}
 			seconds := func(proxies func() floorProxies) func() float64 {
 				f := floor{run: r, logs: logs, proxies: proxies}
 				return func() float64 {
-					took := timeInParallel(b, r, trials, func(ctx context.Context, worker int, e trialCells) error {
-						return f.play(ctx, worker, e.scenario())
+					took := timeInParallel(b, r, trials, func(ctx context.Context, worker int, e plan.Cell) error {
+						return f.play(ctx, worker, e.Scenario)
 					})
 					return took.Seconds() / float64(len(trials))
 				}

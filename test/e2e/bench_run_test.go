@@ -104,22 +104,16 @@ func benchSweep(b *testing.B, r *run) (cells int, took time.Duration) {
 	return r.Result().Trials - before, took
 }
 
-// benchTrials returns the trials that the sweep gives to its jobs. Second faults are left out, because they
+// benchTrials returns the cells that the sweep gives to its jobs. Second faults are left out, because they
 // depend on the results of the first faults.
-func benchTrials(b *testing.B, r *run) (list []trialCells, after *sweep.SecondFaults) {
+func benchTrials(b *testing.B, r *run) (list []plan.Cell, after *sweep.SecondFaults) {
 	b.Helper()
 	cells, err := r.Plan(b.Context())
 	if err != nil {
 		b.Fatal(err)
 	}
-	for _, shared := range r.PlannedTrials() {
-		list = append(list, shared)
-	}
-	return list, r.NewSecondFaults(cells)
+	return r.PlannedCells(), r.NewSecondFaults(cells)
 }
-
-// trialCells holds the cells that share one trial.
-type trialCells []plan.Cell
 
 // timeInParallel processes the items in parallel on the jobs of a run, and returns the total time.
 func timeInParallel[T any](b *testing.B, r *run, things []T, do func(ctx context.Context, worker int, thing T) error) time.Duration {

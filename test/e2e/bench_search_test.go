@@ -33,7 +33,7 @@ var strategyNames = [strategies]string{"sweep", "shuffled", "moments", "clock"}
 
 // BenchmarkSearch compares how many trials each strategy needs until a mutant violates its expected property. The
 // strategies are the sweep in its default order, the shuffled sweep, random moments and random clock times. Every
-// trial has one order, and none is chained, retried or replayed. A search gives up after as many trials as the
+// trial has one order, and none is retried or replayed. A search gives up after as many trials as the
 // sweep has cells.
 func BenchmarkSearch(b *testing.B) {
 	s := benchSession(b)

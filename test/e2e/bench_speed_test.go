@@ -29,20 +29,19 @@ func BenchmarkFloor(b *testing.B) {
 	list, after := benchTrials(b, r)
 	b.Run("kill", func(b *testing.B) { f.compareCell(b, likeliestCell(b, list, faults.Kill)) })
 	b.Run("cut", func(b *testing.B) { f.compareCell(b, likeliestCell(b, list, faults.Cut)) })
-	b.Run("chain", func(b *testing.B) { f.compareChains(b, list) })
 	b.Run("sweep", func(b *testing.B) { f.compareSweep(b, list, after) })
 }
 
 // likeliestCell returns the highest-ranked cell that injects the kind of fault into a relay without a delay.
-func likeliestCell(b *testing.B, list []trialCells, kind faults.Kind) plan.Cell {
+func likeliestCell(b *testing.B, list []plan.Cell, kind faults.Kind) plan.Cell {
 	b.Helper()
-	at := slices.IndexFunc(list, func(e trialCells) bool {
-		return len(e) == 1 && e[0].Fault.Do == kind && e[0].Fault.Later == 0 && e[0].Fault.For == 0 && e[0].Fault.At.Link.Role == "relay"
+	at := slices.IndexFunc(list, func(c plan.Cell) bool {
+		return c.Fault.Do == kind && c.Fault.Later+c.Fault.For == 0 && c.Fault.At.Link.Is(faults.Relay)
 	})
 	if at < 0 {
 		b.Fatalf("no cell of the sweep is a %s of a relay", kind)
 	}
-	return list[at][0]
+	return list[at]
 }
 
 // compareCell compares trials of one cell.
@@ -67,43 +66,14 @@ func (f floor) compareCell(b *testing.B, c plan.Cell) {
 	})
 }
 
-// compareChains compares one chain of the sweep for each job, or fewer if the sweep has fewer chains.
-func (f floor) compareChains(b *testing.B, list []trialCells) {
-	r := f.run.withoutFindings()
-	var chains []trialCells
-	cells := 0
-	for _, e := range list {
-		if len(e) > 1 && len(chains) < len(r.Pool.Jobs) {
-			chains = append(chains, e)
-			cells += len(e)
-		}
-	}
-	if len(chains) == 0 {
-		b.Fatal("no cells of the sweep are chained")
-	}
-	b.Logf("%d chains of %d cells", len(chains), cells)
-	f.compare(b, func() float64 {
-		took := timeInParallel(b, r, chains, func(ctx context.Context, worker int, e trialCells) error {
-			return f.play(ctx, worker, e.scenario())
-		})
-		return float64(cells) / took.Seconds()
-	}, func() float64 {
-		took := timeInParallel(b, r, chains, func(ctx context.Context, worker int, e trialCells) error {
-			_, err := r.try(ctx, worker, e.scenario())
-			return err
-		})
-		return float64(cells) / took.Seconds()
-	})
-}
-
 // compareSweep compares the whole sweep, second faults included.
-func (f floor) compareSweep(b *testing.B, list []trialCells, after *sweep.SecondFaults) {
+func (f floor) compareSweep(b *testing.B, list []plan.Cell, after *sweep.SecondFaults) {
 	var scenarios []scenario.Scenario
 	cells, restarts := 0, 0
-	add := func(e trialCells) {
-		s := e.scenario()
+	add := func(e plan.Cell) {
+		s := e.Scenario
 		scenarios = append(scenarios, s)
-		cells += len(e)
+		cells++
 		for _, f := range s.AllFaults() {
 			if f.Do == faults.Kill {
 				restarts++
@@ -115,25 +85,17 @@ func (f floor) compareSweep(b *testing.B, list []trialCells, after *sweep.Second
 	}
 	// The second faults are known only after the first faults have been tried.
 	first := f.run.withoutFindings()
-	firsts := slices.DeleteFunc(slices.Clone(list), func(e trialCells) bool { return len(e) > 1 || !after.GetsSecondFaults(e[0]) })
+	firsts := slices.DeleteFunc(slices.Clone(list), func(e plan.Cell) bool { return !after.GetsSecondFaults(e) })
 	var mu sync.Mutex
-	var chained trialCells
-	timeInParallel(b, first, firsts, func(ctx context.Context, worker int, e trialCells) error {
-		v, err := benchVisit(ctx, b, first, worker, e[0])
+	timeInParallel(b, first, firsts, func(ctx context.Context, worker int, e plan.Cell) error {
+		v, err := benchVisit(ctx, b, first, worker, e)
 		mu.Lock()
 		defer mu.Unlock()
-		for _, second := range after.CellsAfter(e[0], v) {
-			if second.Segment == nil {
-				add(trialCells{second})
-			} else {
-				chained = append(chained, second)
-			}
+		for _, second := range after.CellsAfter(e, v) {
+			add(second)
 		}
 		return err
 	})
-	for chain := range slices.Chunk(chained, first.Options.MaxChainLength) {
-		add(chain)
-	}
 	b.Logf("the floor of %d cells: %d databases, %d restarts", cells, len(scenarios), restarts)
 	f.compare(b, func() float64 {
 		return float64(cells) / timeInParallel(b, f.run, scenarios, f.play).Seconds()
@@ -144,14 +106,6 @@ func (f floor) compareSweep(b *testing.B, list []trialCells, after *sweep.Second
 		}
 		return float64(n) / took.Seconds()
 	})
-}
-
-// scenario returns the scenario that the trial executes.
-func (e trialCells) scenario() scenario.Scenario {
-	if len(e) > 1 {
-		return plan.NewChain(e).Scenario
-	}
-	return e[0].Scenario
 }
 
 // compare measures the floor and the harness alternately.

@@ -29,7 +29,7 @@ func TestTheEndOfTheBudget(t *testing.T) {
 			r.Pool.Jobs = []sweep.Job{outOfTimeJob{r.Pool.Jobs[0], r, c.want == report.Violated}}
 			s := parseScenario(t, oneOrder+"faults: ["+c.fault+"]\n")
 			s.Replicas = 1
-			if got := visitCells(t, r, []plan.Cell{{Fault: s.Faults[0], Scenario: s}}); got.by[c.want] != 1 {
+			if got := visitCells(t, r, []plan.Cell{{Fault: s.Faults[0], Scenario: s}}); got[c.want] != 1 {
 				t.Errorf("%+v, want %s", got, c.want)
 			}
 			if got := r.ShouldGiveUp(true); got != (c.want == report.Violated) {

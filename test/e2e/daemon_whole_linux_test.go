@@ -9,14 +9,13 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
-	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
 // If only a trial with faults reveals the daemon, the trial is unknown because of the daemon, and not because of a
 // server error.
-func TestADaemonLeavesAChainUnknown(t *testing.T) {
+func TestADaemonLeavesATrialUnknown(t *testing.T) {
 	r := prepareRun(t, borrowSession(t), variation(t, "relay-daemonizes"))
 	v, err := r.try(t.Context(), 0, parseScenario(t, oneOrder+`segments:
   - workload: [{place: {order: o2}}]
@@ -45,17 +44,6 @@ func TestTheDoctorSeesADaemon(t *testing.T) {
 		}
 	}
 	t.Errorf("the doctor does not fail the relay's step with the fix: %+v", out.Steps)
-}
-
-// A TargetError in a chain leaves the run unknown, even if the chain's cells pass alone.
-func TestATargetErrorInAChainIsReported(t *testing.T) {
-	r := prepareRun(t, borrowSession(t), reference(t))
-	cells := chainableCells(t, r, "relay.0/broker")
-	r.Pool.Jobs = []sweep.Job{targetErrorJob{r.Pool.Jobs[0]}}
-	visitCells(t, r, cells[:2])
-	if _, undecided := r.Findings.Counts(); undecided != 1 {
-		t.Error("the chain's TargetError is not counted as an unknown trial")
-	}
 }
 
 // The first process of most daemons ends at once.

@@ -237,7 +237,7 @@ type run struct {
 // newRun makes the jobs for a target, without building it.
 func newRun(t testing.TB, s *harness.Session, target targets.Target) (*run, error) {
 	t.Helper()
-	o := sweep.Options{Orders: 3, MaxChainLength: 32, OutputDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+	o := sweep.Options{Orders: 3, OutputDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 	target, err := serversOf(s).OnChosenServers(target)
 	if err != nil {
 		t.Fatal(err)

@@ -82,7 +82,7 @@ func withRelays(target targets.Target, n int) targets.Target {
 func (r *run) cells(points string) (visited, left []plan.Cell) {
 	seen := map[string]bool{}
 	for _, rec := range r.Recorder.Recordings {
-		some, _ := plan.ExchangeCells(rec, plan.Options{PointFilter: points, UsesChains: true})
+		some, _ := plan.ExchangeCells(rec, plan.Options{PointFilter: points, OmitsAlikeCells: true})
 		for _, c := range some {
 			seen[c.String()] = true
 		}

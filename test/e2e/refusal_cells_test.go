@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -25,14 +26,13 @@ func refusalCells(t *testing.T, name string) (*run, []plan.Cell) {
 	return r, cells
 }
 
-func TestTheReferencePassesEveryRefusalInOneChain(t *testing.T) {
+func TestTheReferencePassesEveryRefusal(t *testing.T) {
 	r, cells := refusalCells(t, "polling")
-	// A slow machine may record a timer's statement, which a chain does not repeat.
+	// A slow machine may record a timer's statement, which a later trial does not repeat.
 	cells = slices.DeleteFunc(cells, func(c plan.Cell) bool { return strings.HasPrefix(c.Fault.At.Label, "delete") })
-	chain := plan.NewChain(cells)
-	r.Baselines.DeriveForChain(chain, cells[0])
-	result, err := r.try(t.Context(), 0, chain.Scenario)
-	wantViolated(t, result, err)
+	if got := visitCells(t, r, cells); got[report.Exercised] != len(cells) || r.Result().Verdict != properties.Pass {
+		t.Errorf("of %d cells: %v, %q", len(cells), got, r.Result().Why)
+	}
 }
 
 // Each mutant passes a cut at the request whose refusal makes it fail.

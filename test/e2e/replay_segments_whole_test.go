@@ -10,8 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A replayed chain proves a loss in a middle segment, because each segment waits as long as a proof needs.
-func TestAReplayedChainProvesItsLoss(t *testing.T) {
+// A replayed scenario proves a loss in a middle segment, because each segment waits as long as a proof needs.
+func TestAReplayedScenarioProvesItsLoss(t *testing.T) {
 	s := borrowSession(t)
 	sc := parseScenario(t, oneOrder+`segments:
   - workload: [{place: {order: o2}}]
@@ -35,8 +35,8 @@ func TestAReplayedChainProvesItsLoss(t *testing.T) {
 	}
 }
 
-// A replayed chain names the fault that did not fire, even with the long waits of a proof.
-func TestAReplayedChainNamesTheFaultThatMissed(t *testing.T) {
+// A replayed scenario names the fault that did not fire, even with the long waits of a proof.
+func TestAReplayedScenarioNamesTheFaultThatMissed(t *testing.T) {
 	s := borrowSession(t)
 	sc := parseScenario(t, oneOrder+`segments:
   - workload: [{place: {order: o2}}]

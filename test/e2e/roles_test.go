@@ -57,7 +57,7 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"app-shares-a-connection", targets.RoleApp, shareConnection},
 		{"app-degrades-after-a-broken-start", targets.RoleApp, degradeAfterBrokenStart},
 		{"relay-skips-after-a-broken-poll", targets.RoleRelay, skipAfterBrokenPoll},
-		{"relay-loses-after-many-starts", targets.RoleRelay, loseAfterManyStarts},
+		{"relay-counts-its-starts", targets.RoleRelay, countStarts},
 		{"relay-begins-at-the-end", targets.RoleRelay, beginAtTheEnd},
 		{"relay-begins-with-a-snapshot", targets.RoleRelay, snapshotFirst},
 		{"relay-is-ready-after-its-backlog", targets.RoleRelay, publishBacklogBeforeReady(true)},

@@ -142,16 +142,6 @@ func TestAReplayWithAServerErrorIsNotCounted(t *testing.T) {
 	}
 }
 
-// After a server error in a chain, each of its cells gets its own trial.
-func TestAServerErrorSplitsAChain(t *testing.T) {
-	r := prepareRun(t, borrowSession(t), reference(t))
-	cells := chainableCells(t, r, "relay.0/broker")
-	injectServerErrors(r, func(s scenario.Scenario, _ int) bool { return len(s.Segments) > 0 && len(s.AllFaults()) > 0 })
-	if got := visitCells(t, r, cells); got.alone != len(cells) || got.by[report.Exercised] != len(cells) {
-		t.Errorf("of %d cells: %+v, want each exercised alone", len(cells), got)
-	}
-}
-
 // If the broker dies in the middle of a run, the run ends with an error and the verdict is unknown.
 func TestADeadBrokerEndsTheRun(t *testing.T) {
 	turns.Take(t)

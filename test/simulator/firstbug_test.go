@@ -34,7 +34,7 @@ func planQuickRun(t *testing.T, bug Bug, dir string, watchers ...func(sweep.Prog
 	}
 	job := &Job{Outbox: d.Outbox, Target: target, Clock: &trial.ClockChoice{}, OnTrial: func(trial.Outcome, error) { r.trialCount++ }}
 	t.Cleanup(func() { _ = job.EndSystem() })
-	o := sweep.Options{Orders: 3, Quick: true, Faults: []faults.Kind{faults.Kill, faults.Cut}, MaxChainLength: 32, SkipShrinking: true, OutputDir: dir, Log: slog.New(slog.DiscardHandler)}
+	o := sweep.Options{Orders: 3, Quick: true, Faults: []faults.Kind{faults.Kill, faults.Cut}, SkipShrinking: true, OutputDir: dir, Log: slog.New(slog.DiscardHandler)}
 	for _, watch := range watchers {
 		o.Progress = watch
 	}
@@ -70,10 +70,6 @@ func TestSimulatedSuspectsFailAtTheFirstCellWithOneOrder(t *testing.T) {
 	}
 }
 
-func withoutLoneCells(cells []plan.Cell) []plan.Cell {
-	return slices.DeleteFunc(slices.Clone(cells), func(c plan.Cell) bool { return c.Segment == nil })
-}
-
 func failedCells(r report.Result) (names []string) {
 	for _, row := range r.Matrix {
 		for _, c := range row.Cells {
@@ -91,23 +87,13 @@ func failedCells(r report.Result) (names []string) {
 	return names
 }
 
-func TestSimulatedChainsBlameTheSameCellsAsSeparateTrials(t *testing.T) {
+func TestSimulatedStandingSystemsBlameTheSameCellsAsBoots(t *testing.T) {
 	for _, bug := range []Bug{MarksBeforePublish, AcksBeforeEffect, NoDeduplication, LeaseNeverEnds} {
-		chained, alone, done := planQuickRun(t, bug, t.TempDir()), planQuickRun(t, bug, t.TempDir()), []int{}
-		chained.Options.Progress = func(p sweep.Progress) {
-			if p.Phase == "sweep" {
-				done = append(done, p.Done)
-			}
-		}
-		got := failedCells(chained.test(t, withoutLoneCells(chained.cells)...))
-		want := failedCells(alone.test(t, plan.WithoutChains(withoutLoneCells(alone.cells)...)...))
-		if len(want) < 2 || !slices.Equal(got, want) || !slices.IsSorted(done) {
-			t.Errorf("%s: chains blame %q, and separate trials %q; the progress was %v", bug, got, want, done)
-		}
-		// Each loss ends its chain, and one more trial proves each cause. Duplicates share a chain. A boot repeats what a standing system shows first.
-		most := map[Bug]int{MarksBeforePublish: 9, AcksBeforeEffect: 6, NoDeduplication: 6, LeaseNeverEnds: 5}[bug]
-		if chained.trialCount > most {
-			t.Errorf("%s: the chains took %d trials, want at most %d", bug, chained.trialCount, most)
+		standing, booted := planQuickRun(t, bug, t.TempDir()), planQuickRun(t, bug, t.TempDir())
+		booted.Options.TrialsPerBoot = 1
+		got, want := failedCells(standing.test(t, standing.cells...)), failedCells(booted.test(t, booted.cells...))
+		if len(want) < 2 || !slices.Equal(got, want) {
+			t.Errorf("%s: a standing system blames %q, and boots %q", bug, got, want)
 		}
 	}
 }
@@ -115,7 +101,7 @@ func TestSimulatedChainsBlameTheSameCellsAsSeparateTrials(t *testing.T) {
 func TestSimulatedFailuresComeFirstAfterTheFix(t *testing.T) {
 	dir := t.TempDir()
 	usual, broken := planQuickRun(t, NoBug, dir), planQuickRun(t, NoDeduplication, dir)
-	broken.test(t, slices.DeleteFunc(withoutLoneCells(broken.cells), func(c plan.Cell) bool { return !c.Fault.At.Link.Is(faults.Consumer) })...)
+	broken.test(t, slices.DeleteFunc(broken.cells, func(c plan.Cell) bool { return !c.Fault.At.Link.Is(faults.Consumer) })...)
 	fixed := planQuickRun(t, NoBug, dir)
 	if usual.cells[0].Fault.At.Link.Is(faults.Consumer) || !fixed.cells[0].Fault.At.Link.Is(faults.Consumer) || len(fixed.cells) != len(usual.cells) {
 		t.Errorf("the plan begins with %s, and after the failure with %s", usual.cells[0], fixed.cells[0])

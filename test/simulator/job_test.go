@@ -69,16 +69,13 @@ func (j *Job) Execute(_ context.Context, s scenario.Scenario, baseline *history.
 	trial.WriteScenarioToHeader(head, s)
 	t.record(history.Event{Kind: history.KindTrial, Trial: head})
 	t.inheritStartups()
-	if played := t.playSegments(s.All()); o.ShouldRunSegment != nil {
-		s = s.Made(played)
-	}
+	t.playSegments(s.All())
 	if t.keepsSystem = t.keepsSystem && t.suspendForNextTrial(); t.keepsSystem {
 		j.standing = t.world
 	}
 	t.finish(s)
-	trial.WriteScenarioToHeader(head, s)
 	head.Orders = append(head.Orders, t.extraOrders...)
-	out := trial.Outcome{History: t.events, PlayedScenario: s, DrainedSegmentCount: t.drainedCount, WasEventPassedOver: t.wasEventPassedOver}
+	out := trial.Outcome{History: t.events, WasEventPassedOver: t.wasEventPassedOver}
 	out.HasSeemedLost, out.IsFromStandingSystem, out.Stray = t.hasSeemedLost, isInStandingSystem, t.findStray(isInStandingSystem)
 	j.OnTrial(out, t.err)
 	return out, t.err
@@ -90,7 +87,6 @@ type playedTrial struct {
 	options trial.Options
 
 	extraOrders        []string
-	drainedCount       int
 	wasEventPassedOver bool
 	hasSeemedLost      bool
 	isInStandingSystem bool
@@ -100,29 +96,20 @@ type playedTrial struct {
 	err                error
 }
 
-func (t *playedTrial) playSegments(all []scenario.Segment) (played []scenario.Segment) {
+func (t *playedTrial) playSegments(all []scenario.Segment) {
 	var last outlook.Outlook
-	isChain := t.options.ShouldRunSegment != nil
 	for i, s := range all {
-		if i > 0 && isChain && !t.options.ShouldRunSegment(i-1) {
-			continue
-		}
-		t.playSegment(len(played), s)
+		t.playSegment(i, s)
 		last = t.wait(outlook.ForVerdict)
-		for isChain && len(s.Faults) > 0 && !t.faults[len(t.faults)-1].hasFired {
-			s.Faults, t.faults = s.Faults[:len(s.Faults)-1], t.faults[:len(t.faults)-1]
-		}
-		if played = append(played, s); !last.IsComplete || last.Drain.Restless != "" || t.hasUnfiredFault() {
+		if !last.IsComplete || last.Drain.Restless != "" || t.hasUnfiredFault() {
 			break
 		}
-		t.drainedCount++
 	}
 	if last.Step == outlook.GiveUp && !last.IsAnythingMissing {
 		t.record(history.Event{Kind: history.KindProblem, Problem: last.Why})
 	}
 	t.record(history.Event{Kind: history.KindDrain, Drain: &last.Drain})
 	t.isAtRest = trial.IsAtRest(last.Drain, last.IsComplete, t.hasRestarted)
-	return played
 }
 
 func (t *playedTrial) playSegment(index int, s scenario.Segment) {

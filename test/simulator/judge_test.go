@@ -33,7 +33,7 @@ type draw struct {
 	Outbox
 	// HasOneOrder chooses the whole sweep with one order, and not the quick plan.
 	HasOneOrder bool
-	// UsesScheduler also tests the batch run, the chains and the triage, which take as long as all the rest.
+	// UsesScheduler also tests the batch run and the triage, which take as long as all the rest.
 	UsesScheduler bool
 	// CellSeed chooses the cells of a correct outbox. With 0, it gets all.
 	CellSeed uint64
@@ -102,7 +102,7 @@ func (d draw) judge(ctx context.Context, dir string, newRun func(targets.Target,
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	o := sweep.Options{Orders: 3, Quick: true, Faults: []faults.Kind{faults.Kill, faults.Cut}, MaxChainLength: d.maxChainLength(), OutputDir: dir, Log: slog.New(slog.DiscardHandler)}
+	o := sweep.Options{Orders: 3, Quick: true, Faults: []faults.Kind{faults.Kill, faults.Cut}, TrialsPerBoot: d.trialsPerBoot(), OutputDir: dir, Log: slog.New(slog.DiscardHandler)}
 	if d.HasOneOrder {
 		o.Orders, o.Quick = 1, false
 	}

@@ -61,7 +61,7 @@ func (s Service) plan(ctx context.Context, dir string, onTrial func(trial.Outcom
 		}
 	}
 	o := sweep.Options{Orders: 3, Quick: true, Faults: []faults.Kind{faults.Kill, faults.Cut}, SkipShrinking: true, OutputDir: dir, Log: slog.New(slog.DiscardHandler)}
-	o.MaxChainLength = s.maxChainLength()
+	o.TrialsPerBoot = s.trialsPerBoot()
 	run.Run = sweep.New(job.Target, o, sweep.Servers{Broker: s.Broker, Clock: job.Clock, TempDir: dir}, &sweep.Pool{Jobs: []sweep.Job{job}}, time.Now())
 	run.UseRoutes(sweep.Routes{Judged: run.routes})
 	if err := run.Recorder.RecordRuns(ctx, names...); err != nil {

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
-	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -29,11 +28,11 @@ type Sharing struct {
 	FirstCellCount int
 }
 
-func (s Sharing) maxChainLength() int {
+func (s Sharing) trialsPerBoot() int {
 	if s.BootsForEachCell {
 		return 1
 	}
-	return 32
+	return 0
 }
 
 func (s Sharing) firstCellsOf(all []plan.Cell, seed uint64) (first []plan.Cell) {
@@ -92,7 +91,7 @@ func (c comparison) trialCounter(isCorrect bool) func(trial.Outcome) {
 		if c.countByName[name]++; isCorrect && out.IsFromStandingSystem {
 			c.countByName["standing trials of correct outboxes"]++
 		}
-		isRepeat := last.IsFromStandingSystem && !out.IsFromStandingSystem && reflect.DeepEqual(last.PlayedScenario, out.PlayedScenario)
+		isRepeat := last.IsFromStandingSystem && !out.IsFromStandingSystem && describeTrial(last) == describeTrial(out)
 		if isCorrect && isRepeat {
 			c.countByName["repeats of correct outboxes after "+nameByStray[last.Stray]]++
 		}
@@ -187,7 +186,7 @@ func TestASimulatedCorrectOutboxWithoutMemoryNeverStrays(t *testing.T) {
 		onTrial := func(out trial.Outcome) {
 			// A request may meet a connection that an earlier cell has cut.
 			if out.Stray != trial.NotStrayed && out.Stray != trial.Refused {
-				strays = append(strays, fmt.Sprint(nameByStray[out.Stray], " at ", out.PlayedScenario.Faults))
+				strays = append(strays, fmt.Sprint(nameByStray[out.Stray], " at ", describeTrial(out)))
 			}
 		}
 		_, outboxErr := d.simulate(t.Context(), dir, onTrial)
@@ -225,4 +224,9 @@ func TestASimulatedMemoryChangesNoVerdict(t *testing.T) {
 			}
 		}
 	}
+}
+
+func describeTrial(out trial.Outcome) string {
+	head := out.History[0].Trial
+	return fmt.Sprint(head.Route, head.Orders, head.Faults)
 }

@@ -19,7 +19,7 @@ func (p Pace) Advice(m targets.Manifest) (list []string) {
 		// If the harness provides the role itself, a slow start only means that the machine is busy.
 		playedByHarness := role == faults.App && len(m.App.SQL) > 0 || role == faults.Consumer && m.HasBuiltinConsumer()
 		if start := p.Starts[string(role)]; start > time.Second && !playedByHarness {
-			advise("the %s takes %s to start: cells share a trial where they can (--chain), and every other cell waits for a new start", role, roundDuration(start))
+			advise("the %s takes %s to start: cells share its process, but each kill waits for a new start", role, roundDuration(start))
 		}
 	}
 	deadline := m.Drain.Time()

@@ -16,8 +16,8 @@ import (
 
 // Estimate is roughly how long a quick run or a whole sweep will take, if it finds no violation.
 type Estimate struct {
-	// Cells is the number of cells of the recorded runs. Trials is the number of trials, which is lower because
-	// some cells share a trial. Neither number includes second faults, because those are planned during the sweep.
+	// Cells is the number of cells of the recorded runs. Trials is the same, because each cell is one trial.
+	// Neither number includes second faults, because those are planned during the sweep.
 	Cells  int `json:"cells"`
 	Trials int `json:"trials"`
 	// SecondFaults is the expected number of second faults.
@@ -26,7 +26,7 @@ type Estimate struct {
 	// Both include the fault-free runs and the second faults.
 	Starts    int           `json:"starts"`
 	Processor time.Duration `json:"processor_ns"`
-	// Longest is the duration of the longest trial that cannot be split among several jobs.
+	// Longest is the duration of the longest trial.
 	Longest time.Duration `json:"longest_ns"`
 	// Jobs is how many trials run side by side.
 	Jobs int `json:"jobs"`
@@ -45,17 +45,16 @@ type Jobs struct {
 
 // plannedRun is the work of a run at one depth.
 type plannedRun struct {
-	faultFreeRuns       []plan.Run
-	trials              [][]plan.Cell
-	getsSecondFaults    func(plan.Cell) bool
-	isQuick, usesChains bool
-	standing            standing
+	faultFreeRuns    []plan.Run
+	cells            []plan.Cell
+	getsSecondFaults func(plan.Cell) bool
+	isQuick          bool
+	standing         standing
 }
 
 // estimate adds up the predicted costs of a run's trials, and spreads them over the jobs and the processors.
 func (m costModel) estimate(p plannedRun, jobs Jobs, processors int) *Estimate {
-	cells := slices.Concat(p.trials...)
-	e := &Estimate{Cells: len(cells), Trials: len(p.trials)}
+	e := &Estimate{Cells: len(p.cells), Trials: len(p.cells)}
 	var total cost
 	hasStalled := map[faults.Link]bool{}
 	isStanding := false
@@ -75,20 +74,16 @@ func (m costModel) estimate(p plannedRun, jobs Jobs, processors int) *Estimate {
 			e.Longest = max(e.Longest, took)
 		}
 	}
-	trials := slices.Clone(p.trials)
-	for _, c := range cells {
+	trials := slices.Clone(p.cells)
+	for _, c := range p.cells {
 		if p.getsSecondFaults(c) {
-			trials = append(trials, p.likelySecondFaults(c, cells)...)
+			trials = append(trials, p.likelySecondFaults(c)...)
 		}
 	}
-	for _, group := range trials {
-		if e.SecondFaults += len(group); len(group) == 1 {
-			e.Longest = max(e.Longest, add(group[0].Scenario))
-		} else {
-			add(plan.NewChain(group).Scenario) // idle jobs take over parts of a long chain
-		}
+	for _, c := range trials {
+		e.Longest = max(e.Longest, add(c.Scenario))
 	}
-	e.SecondFaults -= e.Cells
+	e.SecondFaults = len(trials) - e.Cells
 	rest := total.minus(firstRecording)
 	e.Jobs = jobs.reached(rest, processors, len(trials))
 	rest.processor += time.Duration(e.Jobs-1) * m.job.processor
@@ -128,15 +123,14 @@ func (m costModel) silenceTime(s scenario.Scenario, hasStalled map[faults.Link]b
 	return limits.SilenceTime()
 }
 
-// likelySecondFaults returns trials that cost about as much as the second faults after a cell. The real ones follow
+// likelySecondFaults returns cells that cost about as much as the second faults after a cell. The real ones follow
 // from the cell's trial. Each first fault is repeated. In a quick run, a cut is also followed by about one kill. In a
 // whole sweep, it is followed by a kill at each kind of exchange of its role, and is repeated at the reconnect too.
-func (p plannedRun) likelySecondFaults(first plan.Cell, all []plan.Cell) (trials [][]plan.Cell) {
+func (p plannedRun) likelySecondFaults(first plan.Cell) []plan.Cell {
 	followedBy := func(kind faults.Kind) plan.Cell {
 		c := first
 		c.Fault = faults.Fault{At: first.Fault.At, Do: kind}
 		c.Scenario.Faults = []faults.Fault{first.Fault, c.Fault}
-		c.Segment = &scenario.Segment{Workload: c.Scenario.Workload, Faults: c.Scenario.Faults}
 		return c
 	}
 	cells := []plan.Cell{followedBy(first.Fault.Do)}
@@ -145,15 +139,12 @@ func (p plannedRun) likelySecondFaults(first plan.Cell, all []plan.Cell) (trials
 	case p.isQuick:
 		cells = append(cells, followedBy(faults.Kill))
 	default:
-		trials = append(trials, slices.Clone(cells)) // the cut at the reconnect shares no chain
-		for range min(countKindsOfWork(all, first.Fault.At.Link.Role), sweep.MaxSecondFaults-2) {
+		cells = append(cells, cells[0])
+		for range min(countKindsOfWork(p.cells, first.Fault.At.Link.Role), sweep.MaxSecondFaults-2) {
 			cells = append(cells, followedBy(faults.Kill))
 		}
 	}
-	if p.usesChains {
-		return append(trials, cells)
-	}
-	return slices.AppendSeq(trials, slices.Chunk(cells, 1))
+	return cells
 }
 
 // countKindsOfWork returns at how many kinds of exchange the cells kill a role while it works on an order.

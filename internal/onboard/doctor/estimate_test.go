@@ -26,11 +26,11 @@ func cellWith(f faults.Fault) plan.Cell {
 	}
 	s := oneOrderScenario(targets.Target{})
 	s.Faults = []faults.Fault{f}
-	return plan.Cell{RunName: plan.RunStepwise, Fault: f, Scenario: s, Segment: &scenario.Segment{Workload: s.Workload, Faults: s.Faults}}
+	return plan.Cell{RunName: plan.RunStepwise, Fault: f, Scenario: s}
 }
 
-func planOf(trials ...[]plan.Cell) plannedRun {
-	return plannedRun{trials: trials, getsSecondFaults: func(plan.Cell) bool { return false }}
+func planOf(cells ...plan.Cell) plannedRun {
+	return plannedRun{cells: cells, getsSecondFaults: func(plan.Cell) bool { return false }}
 }
 
 func TestEstimateCountsTheStartsOfThePlannedTrials(t *testing.T) {
@@ -39,10 +39,9 @@ func TestEstimateCountsTheStartsOfThePlannedTrials(t *testing.T) {
 		plan      plannedRun
 		appStarts int
 	}{
-		"a cut needs no restart":  {planOf([]plan.Cell{cut}), 1},
-		"a kill needs one":        {planOf([]plan.Cell{kill}), 2},
-		"a chain starts once":     {planOf([]plan.Cell{cut, kill, cut, kill}), 3},
-		"the same without chains": {planOf([]plan.Cell{cut}, []plan.Cell{kill}, []plan.Cell{cut}, []plan.Cell{kill}), 6},
+		"a cut needs no restart": {planOf(cut), 1},
+		"a kill needs one":       {planOf(kill), 2},
+		"each cell boots":        {planOf(cut, kill, cut, kill), 6},
 	} {
 		e := slowStarter().estimate(c.plan, Jobs{Count: 1}, 2)
 		if e.Processor != time.Duration(c.appStarts)*20*time.Second || e.Starts != c.appStarts {
@@ -72,7 +71,7 @@ func TestEstimateBootsOnlyWhereNoSystemStands(t *testing.T) {
 		"two jobs":               {cut, recording, 2, 2},
 		"a reader of the log":    {cut, append(slices.Clone(recording), exchange("start_replication")), 1, 3},
 	} {
-		p := planOf([]plan.Cell{cellWith(cut)}, []plan.Cell{cellWith(c.middle)}, []plan.Cell{cellWith(cut)})
+		p := planOf(cellWith(cut), cellWith(c.middle), cellWith(cut))
 		p.standing = standingOf(c.recording)
 		e := slowStarter().estimate(p, Jobs{Count: c.jobs}, 2)
 		if e.Starts != c.appStarts || e.Processor != time.Duration(c.appStarts)*20*time.Second {
@@ -93,7 +92,7 @@ func TestOnlyAStartupThatWritesIsEstimatedAsABoot(t *testing.T) {
 }
 
 func TestEstimateIsLimitedByWhatIsScarce(t *testing.T) {
-	cuts := slices.Repeat([][]plan.Cell{{cellWith(faults.Fault{Do: faults.Cut})}}, 8)
+	cuts := slices.Repeat([]plan.Cell{cellWith(faults.Fault{Do: faults.Cut})}, 8)
 	outage := []plan.Cell{cellWith(faults.Fault{Do: faults.Cut, For: 50 * time.Second})}
 	for name, c := range map[string]struct {
 		plan        plannedRun
@@ -104,9 +103,9 @@ func TestEstimateIsLimitedByWhatIsScarce(t *testing.T) {
 	}{
 		"the processors":            {planOf(cuts...), Jobs{Count: 4}, 2, 4, 20, 80},
 		"more processors":           {planOf(cuts...), Jobs{Count: 4}, 4, 4, 20, 40},
-		"the longest trial":         {planOf(outage), Jobs{Count: 4}, 2, 4, 60, 65},
-		"the jobs":                  {planOf(slices.Repeat([][]plan.Cell{outage}, 12)...), Jobs{Count: 2}, 2, 2, 360, 360},
-		"jobs that fill idle times": {planOf(slices.Repeat([][]plan.Cell{outage}, 12)...), Jobs{Count: 2, CanAdd: true}, 2, 6, 120, 120},
+		"the longest trial":         {planOf(outage...), Jobs{Count: 4}, 2, 4, 60, 65},
+		"the jobs":                  {planOf(slices.Repeat(outage, 12)...), Jobs{Count: 2}, 2, 2, 360, 360},
+		"jobs that fill idle times": {planOf(slices.Repeat(outage, 12)...), Jobs{Count: 2, CanAdd: true}, 2, 6, 120, 120},
 	} {
 		e := slowStarter().estimate(c.plan, c.jobs, c.processors)
 		if e.Jobs != c.wantJobs || e.Least != c.least*time.Second || e.Most != c.most*time.Second {
@@ -116,7 +115,7 @@ func TestEstimateIsLimitedByWhatIsScarce(t *testing.T) {
 }
 
 func TestEstimateWaitsForTheFirstRecording(t *testing.T) {
-	p := planOf([]plan.Cell{cellWith(faults.Fault{Do: faults.Cut})})
+	p := planOf(cellWith(faults.Fault{Do: faults.Cut}))
 	p.faultFreeRuns = slices.Repeat([]plan.Run{{Scenario: oneOrderScenario(targets.Target{})}}, 3)
 	if e := slowStarter().estimate(p, Jobs{Count: 8}, 8); e.Least != 20*time.Second || e.Processor != 80*time.Second || e.Trials != 1 {
 		t.Errorf("got %+v, want one start before all others, four starts in all, and one trial with cells", *e)
@@ -126,7 +125,7 @@ func TestEstimateWaitsForTheFirstRecording(t *testing.T) {
 func TestEstimateCreatesTheSchemaForEachJob(t *testing.T) {
 	m := slowStarter()
 	m.job = cost{30 * time.Second, 3 * time.Second}
-	if e := m.estimate(planOf([]plan.Cell{cellWith(faults.Fault{Do: faults.Cut})}), Jobs{Count: 4}, 2); e.Least != 40*time.Second || e.Processor != 32*time.Second {
+	if e := m.estimate(planOf(cellWith(faults.Fault{Do: faults.Cut})), Jobs{Count: 4}, 2); e.Least != 40*time.Second || e.Processor != 32*time.Second {
 		t.Errorf("got %+v, want one wait for a schema, and the processor time of four", *e)
 	}
 }
@@ -135,17 +134,17 @@ func TestEstimateIncludesWaits(t *testing.T) {
 	m := slowStarter()
 	m.leaseTime, m.idleShare = 6*time.Second, 0.1
 	atConsumer := &faults.Point{Link: faults.Consumer.Instance(0).To(faults.Postgres), Label: "commit", N: 1, Moment: faults.Before}
-	silence := []plan.Cell{cellWith(faults.Fault{Do: faults.Silence})}
+	silence := cellWith(faults.Fault{Do: faults.Silence})
 	for name, c := range map[string]struct {
 		plan  plannedRun
 		waits time.Duration
 	}{
-		"a fault at the publisher may leave a lease": {planOf([]plan.Cell{cellWith(faults.Fault{Do: faults.Cut})}), 3},
-		"a fault at the consumer leaves none":        {planOf([]plan.Cell{cellWith(faults.Fault{At: atConsumer, Do: faults.Cut})}), 0},
+		"a fault at the publisher may leave a lease": {planOf(cellWith(faults.Fault{Do: faults.Cut})), 3},
+		"a fault at the consumer leaves none":        {planOf(cellWith(faults.Fault{At: atConsumer, Do: faults.Cut})), 0},
 		"the first silence of a link":                {planOf(silence), 70},
 		"the second has short waits":                 {planOf(silence, silence), 70 + 14},
 	} {
-		e, trials := m.estimate(c.plan, Jobs{Count: 1}, 2), time.Duration(len(c.plan.trials))
+		e, trials := m.estimate(c.plan, Jobs{Count: 1}, 2), time.Duration(len(c.plan.cells))
 		if e.Least != (10*trials+c.waits)*time.Second || e.Processor != 20*trials*time.Second+c.waits*time.Second/10 {
 			t.Errorf("%s: got %+v, want waits of %d s", name, *e, c.waits)
 		}
@@ -155,18 +154,17 @@ func TestEstimateIncludesWaits(t *testing.T) {
 func TestEstimateIncludesSecondFaults(t *testing.T) {
 	kill, cut := cellWith(faults.Fault{Do: faults.Kill}), cellWith(faults.Fault{Do: faults.Cut})
 	for name, c := range map[string]struct {
-		first               faults.Kind
-		isQuick, usesChains bool
-		count, appStarts    int
+		first            faults.Kind
+		isQuick          bool
+		count, appStarts int
 	}{
-		"none":                    {"", false, false, 0, 3},
-		"after a kill":            {faults.Kill, false, false, 1, 3 + 3},
-		"after a cut":             {faults.Cut, false, false, 3, 3 + 1 + 1 + 2},
-		"after a cut, quickly":    {faults.Cut, true, false, 2, 3 + 1 + 2},
-		"after a cut, in a chain": {faults.Cut, false, true, 3, 3 + 1 + 2},
+		"none":                 {"", false, 0, 3},
+		"after a kill":         {faults.Kill, false, 1, 3 + 3},
+		"after a cut":          {faults.Cut, false, 3, 3 + 1 + 1 + 2},
+		"after a cut, quickly": {faults.Cut, true, 2, 3 + 1 + 2},
 	} {
-		p := planOf([]plan.Cell{kill}, []plan.Cell{cut})
-		p.isQuick, p.usesChains, p.getsSecondFaults = c.isQuick, c.usesChains, func(cell plan.Cell) bool { return cell.Fault.Do == c.first }
+		p := planOf(kill, cut)
+		p.isQuick, p.getsSecondFaults = c.isQuick, func(cell plan.Cell) bool { return cell.Fault.Do == c.first }
 		e := slowStarter().estimate(p, Jobs{Count: 1}, 2)
 		if e.SecondFaults != c.count || e.Processor != time.Duration(c.appStarts)*20*time.Second || e.Cells != 2 || e.Trials != 2 {
 			t.Errorf("%s: got %+v, want %d second faults and %d starts of the app, beside 2 cells in 2 trials", name, *e, c.count, c.appStarts)

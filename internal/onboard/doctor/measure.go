@@ -3,7 +3,6 @@ package doctor
 import (
 	"context"
 	"runtime"
-	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -53,11 +52,11 @@ func (x *examiner) estimateBothDepths(r *sweep.Run) {
 	jobs.CanAdd = jobs.CanAdd && runtime.GOOS == "linux"
 	estimate := func(quick bool) *Estimate {
 		r.Options.Quick = quick
-		planned := plannedRun{faultFreeRuns: r.FaultFreeRuns(), trials: r.PlannedTrials(), isQuick: quick, usesChains: r.Options.MaxChainLength > 1}
+		planned := plannedRun{faultFreeRuns: r.FaultFreeRuns(), cells: r.PlannedCells(), isQuick: quick}
 		if r.SystemUse() == trial.ReuseSystem && len(r.Recorder.Recordings) > 0 {
 			planned.standing = standingOf(r.Recorder.Recordings[0].History)
 		}
-		planned.getsSecondFaults = r.NewSecondFaults(slices.Concat(planned.trials...)).GetsSecondFaults
+		planned.getsSecondFaults = r.NewSecondFaults(planned.cells).GetsSecondFaults
 		return model.estimate(planned, jobs, runtime.GOMAXPROCS(0))
 	}
 	x.examination.QuickEstimate = estimate(true)

@@ -15,6 +15,8 @@ import (
 // standing predicts which trials run in a job's standing system. With the zero value, each trial boots.
 type standing struct {
 	isPossible bool
+	// logReader starts anew for each trial. It is empty if no role reads the database's log.
+	logReader faults.Role
 	// startup has the exchanges before the first order.
 	startup []*history.Wire
 }
@@ -27,7 +29,7 @@ func standingOf(h []history.Event) (s standing) {
 			continue
 		}
 		if name := label.Of(e.Wire.Label); name.Kind() == label.KindStartReplication || name.ReadsSlotBySQL() {
-			return standing{} // the reader would take the restored rows for new ones
+			s.logReader = history.RoleOf(e.Wire.Link)
 		}
 		if isStartup {
 			s.startup = append(s.startup, e.Wire)
@@ -44,7 +46,7 @@ func (s standing) isKeptBy(t targets.Target, of scenario.Scenario) bool {
 
 // needsBoot is true for a recording of orders, which has to show a first use, and for a scenario that needs a first start.
 func (s standing) needsBoot(of scenario.Scenario) bool {
-	isRecording, started := len(of.AllFaults()) == 0 && of.Route == "", s.rolesToStart(of)
+	isRecording, started := len(of.AllFaults()) == 0 && of.Route == "", s.rolesAimedAt(of)
 	return isRecording || slices.ContainsFunc(s.startup, func(w *history.Wire) bool {
 		return slices.Contains(started, history.RoleOf(w.Link)) && !label.Of(w.Label).LeavesNoTrace()
 	})
@@ -52,6 +54,13 @@ func (s standing) needsBoot(of scenario.Scenario) bool {
 
 // rolesToStart returns the roles whose running processes are of no use to the scenario.
 func (s standing) rolesToStart(of scenario.Scenario) []faults.Role {
+	if s.logReader == "" {
+		return s.rolesAimedAt(of)
+	}
+	return lists.AppendNew(s.rolesAimedAt(of), s.logReader)
+}
+
+func (s standing) rolesAimedAt(of scenario.Scenario) []faults.Role {
 	return lists.Keep(faults.Roles(), func(role faults.Role) bool {
 		return trial.IsAimedAtStartup(of, role.Instance(0), func(p faults.Point) bool { return p.Link.Is(role) && s.isInStartup(p) })
 	})

@@ -19,7 +19,6 @@ import (
 
 var (
 	cell      = Question{Purpose: ForCell}
-	chain     = Question{Purpose: ForChain}
 	standing  = Question{Purpose: ForCell, System: trial.ReuseSystem}
 	impatient = Question{Purpose: ForCell, System: trial.ReuseSystem, MayShortenWaits: func(trial.Overdue) bool { return true }}
 	short     = Question{Purpose: ForCell, ExpectsViolation: true}
@@ -52,19 +51,18 @@ var rows = map[string]struct {
 	trials   []traits
 	want     string
 }{
-	"a pass":                    {cell, []traits{{skips, locks}}, "pass 0"},
-	"a loss with skipped time":  {cell, []traits{{skips, loses}}, "fail 0"},
-	"a process off the clock":   {cell, []traits{{spoiled, loses}, {}}, "clock-not-followed pass 1"},
-	"no overlap":                {cell, []traits{{noOverlap}}, "missed-overlap pass 1"},
-	"failing servers":           {cell, []traits{{broken}}, "servers-failed servers-failed unknown 2"},
-	"no verdict":                {cell, []traits{{open}}, "inconclusive unknown 1"},
-	"no verdict at the limit":   {cell, []traits{{open, has(history.Event{Drain: &history.Drain{AtLimit: true}})}}, "unknown 0"},
-	"a chain without a verdict": {chain, []traits{{redelivered}}, "unknown 0"},
-	"a forced redelivery":       {Question{}, []traits{{redelivered}, {}}, "short-wait pass 1"},
-	"a second chance":           {Question{Purpose: ForReplay}, []traits{{hastened(faults.Cut)}, {noEffect}}, "short-wait fail 1"},
-	"a dead consumer's event":   {Question{Purpose: ForReplay}, []traits{{hastened(faults.Kill)}, {noEffect}}, "pass 0"},
-	"moved timestamps":          {Question{}, []traits{{moved}, {loses}}, "moved-timestamps fail 1"},
-	"a race beside a doubt":     {cell, []traits{{ghost, locks, loses}, {}}, "real-timer fail 0"},
+	"a pass":                   {cell, []traits{{skips, locks}}, "pass 0"},
+	"a loss with skipped time": {cell, []traits{{skips, loses}}, "fail 0"},
+	"a process off the clock":  {cell, []traits{{spoiled, loses}, {}}, "clock-not-followed pass 1"},
+	"no overlap":               {cell, []traits{{noOverlap}}, "missed-overlap pass 1"},
+	"failing servers":          {cell, []traits{{broken}}, "servers-failed servers-failed unknown 2"},
+	"no verdict":               {cell, []traits{{open}}, "inconclusive unknown 1"},
+	"no verdict at the limit":  {cell, []traits{{open, has(history.Event{Drain: &history.Drain{AtLimit: true}})}}, "unknown 0"},
+	"a forced redelivery":      {Question{}, []traits{{redelivered}, {}}, "short-wait pass 1"},
+	"a second chance":          {Question{Purpose: ForReplay}, []traits{{hastened(faults.Cut)}, {noEffect}}, "short-wait fail 1"},
+	"a dead consumer's event":  {Question{Purpose: ForReplay}, []traits{{hastened(faults.Kill)}, {noEffect}}, "pass 0"},
+	"moved timestamps":         {Question{}, []traits{{moved}, {loses}}, "moved-timestamps fail 1"},
+	"a race beside a doubt":    {cell, []traits{{ghost, locks, loses}, {}}, "real-timer fail 0"},
 
 	"a pass after a step over a lease":   {cell, []traits{{stepsOverLease}, {loses}}, "ended-lease fail 1"},
 	"a pass that keeps its leases too":   {cell, []traits{{stepsOverLease}, {}}, "ended-lease pass 1"},
@@ -79,7 +77,6 @@ var rows = map[string]struct {
 	"a new loss":              {short, []traits{{loses}}, "short-wait fail 1"},
 	"a slow event":            {short, []traits{{loses}, {}}, "short-wait pass 1"},
 	"a race in a short trial": {short, []traits{{ghost}, {}}, "short-wait unknown 0"},
-	"a new loss in a chain":   {Question{Purpose: ForChain, ExpectsViolation: true}, []traits{{loses}, {}}, "short-wait pass 1"},
 
 	"a consumer that gives up":    {cell, []traits{{declines("o1")}}, "declined declined fail 2"},
 	"a decline by chance":         {cell, []traits{{declines("o1")}, {}}, "declined unknown 0"},
@@ -115,7 +112,6 @@ var rows = map[string]struct {
 	"a pass of such a boot":        {Question{Purpose: ForCell, MayShortenWaits: impatient.MayShortenWaits}, []traits{{givesUpWaits}, {loses}}, "short-wait fail 1"},
 
 	"a lock that ends":          {cell, []traits{{skips, locks, loses}, {locks}}, "real-timer pass 1"},
-	"a lock in a chain":         {chain, []traits{{skips, locks, loses}, {locks}}, "real-timer pass 1"},
 	"a lock on the real clock":  {cell, []traits{{locks, loses}, {locks}}, "real-timer pass 1"},
 	"a loss beside a lock":      {cell, []traits{{skips, locks, loses}}, "real-timer fail 1"},
 	"a confirmed property":      {Question{Confirmed: []string{properties.NoLostEvent}}, []traits{{skips, locks, loses}}, "fail 0"},

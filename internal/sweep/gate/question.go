@@ -17,8 +17,7 @@ const (
 	ForAnyVerdict Purpose = iota // the caller accepts any verdict
 	ForRecording                 // a fault-free run, from which cells are planned
 	ForCell                      // a cell, whose fault must fire
-	ForNewBug                    // like ForCell, but a hazard or a chain has hinted at another bug, so its waits are never shortened
-	ForChain                     // several cells, which the caller splits if they do not pass
+	ForNewBug                    // like ForCell, but a hazard has hinted at another bug, so its waits are never shortened
 	ForExploring                 // a random scenario, whose faults need not fire
 	ForReplay                    // a scenario that the user has given
 	ForIncident                  // a variant of an incident, whose faults must fire
@@ -26,23 +25,14 @@ const (
 
 func (p Purpose) testsOneCell() bool { return p == ForCell || p == ForNewBug }
 
-func (p Purpose) mayShortenWaits() bool { return p == ForCell || p == ForChain || p == ForExploring }
+func (p Purpose) mayShortenWaits() bool { return p == ForCell || p == ForExploring }
 
 // mayReuseSystem is false for a trial that repeats a violation or tells a story, which must go as its replay will.
 func (p Purpose) mayReuseSystem() bool {
 	return p != ForAnyVerdict && p != ForReplay && p != ForIncident
 }
 
-func (p Purpose) acceptsUnknown() bool {
-	return p == ForAnyVerdict || p == ForChain || p == ForExploring
-}
-
-// isChain reports whether the scenario's segments can be tried again one by one. The segments of an incident, or of the
-// user's own scenario, make up one story.
-func (p Purpose) isChain(s scenario.Scenario) bool {
-	isOneStory := p == ForIncident || p == ForReplay || p.testsOneCell()
-	return len(s.Segments) > 0 && !isOneStory
-}
+func (p Purpose) acceptsUnknown() bool { return p == ForAnyVerdict || p == ForExploring }
 
 // Question is a scenario that needs a verdict, with what the run knows about its target.
 type Question struct {
@@ -96,7 +86,7 @@ func (q Question) fastOptions() trial.Options {
 	if o.IsRecheck = o.IsRecheck || q.ExpectsViolation && p.mayShortenWaits(); o.IsRecheck {
 		return o // it is expected to fail, and the other shortcuts can only show a pass
 	}
-	isPlanned := p.testsOneCell() || p == ForChain || p == ForIncident
+	isPlanned := p.testsOneCell() || p == ForIncident
 	if !awaitsRetries(q.Scenario) {
 		o.MoveTimeEarly = q.HasLease && isPlanned
 	}
@@ -116,7 +106,7 @@ func awaitsRetries(s scenario.Scenario) bool {
 func (q Question) proofOptions(t Trial) trial.Options {
 	o, hasFired := t.Options, t.AllFaultsFired()
 	o.IsRecheck, o.MoveTimeEarly, o.System = q.Given.IsRecheck, false, o.System.OnBoot()
-	o.UseFullAckTimeout = !q.Purpose.isChain(t.Scenario) // a chain would wait for many timeouts
+	o.UseFullAckTimeout = true
 	// A fault that has not fired needs the target to start as in the recording. Any other doubt may hide a violation, which the
 	// budget must not cut off.
 	o.WaitForFirstPoll = o.WaitForFirstPoll || !hasFired

@@ -150,12 +150,9 @@ func (s state) repeatWithFullWaits() (trial.Options, bool) {
 }
 
 func (q Question) mayShortWaitHaveDecided(t Trial) bool {
-	isChain := q.Purpose.isChain(t.Scenario)
 	switch {
-	case !isChain && t.isOpenAfterForcedRedelivery(), q.Purpose == ForReplay && t.mayOwePassToForcedRedelivery():
+	case t.isOpenAfterForcedRedelivery(), q.Purpose == ForReplay && t.mayOwePassToForcedRedelivery():
 		return true
-	case isChain && !t.hasViolation() && !t.TargetMisbehaved: // its cells are executed again anyway, unless it has passed
-		return false
 	case t.hasMovedTimeEarly():
 		return !t.hasPassed() || triage.HasWarning(t.Judgement)
 	case t.wasShortenedOnItsWay() && !t.hasFailed():

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -118,9 +117,7 @@ func redelivered(t *Trial) {
 
 // play does what the gate says. It stops after more trials than the gate may ask for.
 func play(q Question, traitsOf func(n int) traits) (d Decision, trials []Trial) {
-	if q.Scenario.Faults = []faults.Fault{{Do: faults.Kill}}; q.Purpose == ForChain {
-		q.Scenario.Segments = []scenario.Segment{{}}
-	}
+	q.Scenario.Faults = []faults.Fault{{Do: faults.Kill}}
 	for d = Decide(q, nil); d.Step == Execute && len(trials) <= MaxTries*len(rules()); d = Decide(q, trials) {
 		t := Trial{Options: d.Options, Reason: d.Reason}
 		t.Scenario, t.IsFromStandingSystem, t.Judgement.Verdict = d.Scenario, d.Options.System == trial.ReuseSystem, properties.Pass

@@ -9,7 +9,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
@@ -21,9 +20,8 @@ func TestHeartbeatsChangeNoCellOfThePath(t *testing.T) {
 	cellsOfPath := func(recordings []plan.Recording) (lines []string) {
 		for _, c := range quickCells(t, target, recordings) {
 			if !c.IsOffPath {
-				// A relay with other work is restarted for a batch, and a quiet one is only held. So the pace in a chain may differ.
-				inChain := cmp.Or(c.Segment, &scenario.Segment{})
-				lines = append(lines, c.String()+" "+digest([]any{c.Scenario, inChain.Workload, inChain.Faults}))
+				// A relay with other work is restarted for a batch, and a quiet one is only held. So the pace may differ.
+				lines = append(lines, c.String()+" "+digest([]any{c.Scenario.Workload, c.Scenario.Faults}))
 			}
 		}
 		return slices.Sorted(slices.Values(lines))

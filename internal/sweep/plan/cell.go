@@ -19,8 +19,8 @@ type Cell struct {
 	// Rank is the cell's priority. A cell with a lower rank is more likely to show a bug.
 	Rank int
 	// IsPostponed is true for a slow cell that can be tested later, because a similar cell is tested early. Such a
-	// cell spends most of its time waiting. Postponed cells run in the middle of the sweep, in parallel with the
-	// chains, which need mostly CPU time.
+	// cell spends most of its time waiting. Postponed cells run in the middle of the sweep, in parallel with
+	// those that need mostly CPU time.
 	IsPostponed bool
 	// IsSecondFault is true if the cell was planned from a trial with a fault, and not from a recorded run. Such a
 	// cell's fault may not fire, because the target may recover differently next time.
@@ -40,15 +40,15 @@ type Cell struct {
 	Operation string
 	// MayNotRecur is true if timing decides whether the exchange comes, as for one that belongs to a connection's first use.
 	MayNotRecur bool
-	// Segment holds the orders and the faults that test this cell inside a chain. It is nil if the cell needs a
-	// trial of its own.
-	Segment *scenario.Segment
+	// NeedsNewProcess is true if a process that has served an order leaves the exchange out.
+	NeedsNewProcess bool
+	// MayHaveOwnRepair is true for the failed publish of a route. Its recovery gets second faults, unless another route has had the same.
+	MayHaveOwnRepair bool
 }
 
 func (c Cell) String() string { return c.RunName + ": " + c.Fault.String() }
 
-// RecordedRun returns the name of the recorded run whose workload the cell uses. Cells with the same recorded run can
-// share a chain.
+// RecordedRun returns the name of the recorded run whose workload the cell uses.
 func (c Cell) RecordedRun() string {
 	if c.Operation != "" {
 		return RunOperations
@@ -57,24 +57,15 @@ func (c Cell) RecordedRun() string {
 	return name
 }
 
-// WithFault returns a cell of its own trial with another last fault. It has no result for a fault that stands in a segment.
+// WithFault returns a cell with another last fault. It has no result for a fault that stands in a segment.
 func (c Cell) WithFault(f faults.Fault) (_ Cell, ok bool) {
 	count := len(c.Scenario.Faults)
 	if count == 0 || c.Operation != "" {
 		return Cell{}, false
 	}
-	c.Fault, c.Segment = f, nil
+	c.Fault = f
 	c.Scenario.Faults = append(slices.Clone(c.Scenario.Faults[:count-1]), f)
 	return c, true
-}
-
-// WithoutChains returns copies of the cells that each get a trial of their own.
-func WithoutChains(cells ...Cell) []Cell {
-	cells = slices.Clone(cells)
-	for i := range cells {
-		cells[i].Segment = nil
-	}
-	return cells
 }
 
 // OmittedCell is a cell that the planner skips, together with the reason.
@@ -96,7 +87,7 @@ const (
 	ReasonSecondConnection = "a message lost on a second connection to the same server: timing decides which connection comes first"
 	ReasonSameState        = "the same step of another order, or the same message again: a visited cell meets the same state"
 
-	// The next two reasons apply only to a sweep that uses chains.
+	// The next two reasons need [Options.OmitsAlikeCells].
 	ReasonFurtherInstance = "the session setup or the first idle poll of a further instance: the role's first instance has the same one"
 	ReasonFailedConnect   = "a cut before the first message of a connection: connecting fails, as it does at the cut before the reply"
 
@@ -132,6 +123,10 @@ func (c Cell) MayBeOfDriver() bool {
 	if !c.MayNotRecur || c.Fault.Do != faults.Cut {
 		return false
 	}
-	l := label.Of(c.Fault.At.Label)
-	return l.Kind() != label.KindSelect || l.ReadsCatalog() || strings.Contains(string(l), "()")
+	return !readsOwnTable(label.Of(c.Fault.At.Label))
+}
+
+func readsOwnTable(l label.Label) bool {
+	isOfServer := l.ReadsCatalog() || strings.Contains(string(l), "()")
+	return l.Kind() == label.KindSelect && l.WithoutIdle().HasObject() && !isOfServer
 }

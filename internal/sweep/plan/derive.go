@@ -47,7 +47,8 @@ func exchangeCells(run *parsedRun, o Options) ([]Cell, []OmittedCell) {
 	case InSharedTransactions:
 		d.addKillsInSharedTransactions()
 	}
-	d.assignSegments()
+	d.omitAlikeCells()
+	d.holdRelaysOfBatch()
 	SortByRank(d.cells)
 	// Two exchanges may have the same label and number. If one of them has a cell, do not list the other as
 	// omitted.
@@ -138,7 +139,7 @@ func (d *cellBuilder) isCoveredByFirstInstance(e *history.Exchange) bool {
 	p := d.run.faultPoint(e, e.ProcessedMoment())
 	first := *p
 	first.Link.Index, first.N = min(p.Link.Index, 0), 1 // faults.Any is negative, and stays
-	return d.options.UsesChains && (isSessionSetup(e) || e.IsIdle()) && e.N == 1 && first != *p &&
+	return d.options.OmitsAlikeCells && (isSessionSetup(e) || e.IsIdle()) && e.N == 1 && first != *p &&
 		d.run.exchangeIndexOf(first) >= 0 && d.options.wantsPoint(faults.Fault{At: &first})
 }
 
@@ -197,7 +198,7 @@ func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e *history.Ex
 			d.omitFault(f, ReasonNextRequest)
 		case m == faults.Before && kind == faults.Cut && e.IsUndoneByDisconnect() && d.wantsFaultAfterProcessing(e, kind):
 			d.omitFault(f, ReasonTransient)
-		case m == faults.Before && kind == faults.Cut && e.Kind == label.KindConnect && e.IsTwoWay() && d.options.UsesChains && d.wantsFaultAfterProcessing(e, kind):
+		case m == faults.Before && kind == faults.Cut && e.Kind == label.KindConnect && e.IsTwoWay() && d.options.OmitsAlikeCells && d.wantsFaultAfterProcessing(e, kind):
 			d.omitFault(f, ReasonFailedConnect)
 		default:
 			d.addCell(f, rankOfConnectionBreak(e, m))

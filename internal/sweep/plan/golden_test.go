@@ -78,9 +78,9 @@ func TestGoldenCells(t *testing.T) {
 
 func TestGoldenCellsWithOptions(t *testing.T) {
 	for name, change := range map[string]func(*plan.Options){
-		"hang":      func(o *plan.Options) { o.Faults = []faults.Kind{faults.Hang, faults.Stop} },
-		"points":    func(o *plan.Options) { o.PointFilter = "relay.0/postgres" },
-		"no-chains": func(o *plan.Options) { o.UsesChains = false },
+		"hang":        func(o *plan.Options) { o.Faults = []faults.Kind{faults.Hang, faults.Stop} },
+		"points":      func(o *plan.Options) { o.PointFilter = "relay.0/postgres" },
+		"alike-cells": func(o *plan.Options) { o.OmitsAlikeCells = false },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -170,7 +170,7 @@ func (r recordedTarget) shape() plan.TargetShape {
 
 func (r recordedTarget) options() plan.Options {
 	leases := map[string]time.Duration{"app": r.lease, "relay": r.lease, "consumer": r.lease}
-	return plan.Options{HasSingleOrder: r.orders == 1, AutoCommitInterval: r.commitEvery, LeaseByRole: leases, UsesChains: true}
+	return plan.Options{HasSingleOrder: r.orders == 1, AutoCommitInterval: r.commitEvery, LeaseByRole: leases, OmitsAlikeCells: true}
 }
 
 func (r recordedTarget) recordings(t *testing.T) (list []plan.Recording) {
@@ -199,11 +199,7 @@ func saveScenario(t *testing.T, historyFile string, s scenario.Scenario) {
 func cellLines(cells []plan.Cell) string {
 	var b strings.Builder
 	for _, c := range cells {
-		how := "alone"
-		if c.Segment != nil {
-			how = "chain"
-		}
-		fmt.Fprintf(&b, "%d %s %s %s\n", c.Rank, how, digest([]any{c.Scenario, c.Segment}), c)
+		fmt.Fprintf(&b, "%d %s %s\n", c.Rank, digest(c.Scenario), c)
 	}
 	return b.String()
 }

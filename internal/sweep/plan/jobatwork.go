@@ -34,7 +34,7 @@ func (l *anchorLocator) jobAtWorkSites() (sites []anchorSite) {
 	return sites
 }
 
-// addQuickStopsAtWork adds the faults of [JobAtWork] as plain cells, which share a chain with the kills and need no trial of their own.
+// addQuickStopsAtWork adds the faults of [JobAtWork] as plain cells, which take no longer than a kill.
 func (d *cellBuilder) addQuickStopsAtWork() {
 	if !d.options.wantsFaultKind(faults.Stop) {
 		return

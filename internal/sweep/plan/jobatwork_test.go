@@ -34,9 +34,6 @@ func TestEachWorkerIsStoppedOnceAtWork(t *testing.T) {
 				continue
 			}
 			got = append(got, cell.Fault.At.Link.Role+" "+cell.Fault.At.Label)
-			if cell.Segment == nil && !c.isRoute {
-				t.Errorf("%s: %s needs a trial of its own", name, cell)
-			}
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: the stops follow %q, want %q", name, got, c.want)

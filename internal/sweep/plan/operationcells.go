@@ -182,7 +182,7 @@ func (r *parsedRun) asOperationCells(planned []Cell, first, last int) (cells []C
 		if at.Link.Is(faults.App) && at.CommitsWork && c.Fault.Do == faults.Cut && c.Fault.At.Moment == faults.Unanswered && steps[last].Do != nil {
 			segment.Workload = append(segment.Workload, stepDoing(repeat, steps[last].Subject()))
 		}
-		c.RunName, c.Operation, c.Fault, c.Segment = runNameOf(operation), operation, segment.Faults[0], &segment
+		c.RunName, c.Operation, c.Fault = runNameOf(operation), operation, segment.Faults[0]
 		c.MayNotRecur = !makesLastingChange(at) && !at.Writes()
 		c.Scenario.Workload, c.Scenario.Faults, c.Scenario.Segments = preparation, nil, []scenario.Segment{segment}
 		cells = append(cells, c)
@@ -224,33 +224,4 @@ func leaveOutLastOrderAtFirstRefusal(cells []Cell) {
 			cells[i].Scenario.Workload = c.Scenario.Workload[:last:last]
 		}
 	}
-}
-
-// newOperationChain is [NewChain] for the cells of operations. It prepares the orders of all cells first.
-func newOperationChain(cells []Cell) CellChain {
-	chain := CellChain{OriginalByOrder: map[string]string{}}
-	renamed := func(steps []scenario.Step, cell int) []scenario.Step {
-		return renameOrders(steps, func(o scenario.Order) scenario.Order {
-			original := o.Order
-			o.Order = fmt.Sprintf("%s-%d", original, cell+1)
-			chain.OriginalByOrder[o.Order] = original
-			return o
-		})
-	}
-	var stories []orderStory
-	for i, c := range cells {
-		stories = append(stories, orderStory{preparation: renamed(c.Scenario.Workload, i)})
-	}
-	segments := prepareTogether(stories)
-	for range segments[1:] {
-		chain.CellIndexBySegment = append(chain.CellIndexBySegment, -1)
-	}
-	for i, c := range cells {
-		segment := *c.Segment
-		segment.Workload = renamed(segment.Workload, i)
-		segments, chain.CellIndexBySegment = append(segments, segment), append(chain.CellIndexBySegment, i)
-	}
-	last := scenario.Segment{Workload: renamed([]scenario.Step{stepPlacingFirstOrder(cells[0].Scenario)}, len(cells))}
-	chain.Scenario, chain.CellIndexBySegment = cells[0].Scenario.Made(append(segments, last)), append(chain.CellIndexBySegment, -1)
-	return chain
 }

@@ -35,8 +35,8 @@ type Options struct {
 	// LeaseByRole is a map from a role to its lease time. The lease time is how long one instance may block the
 	// other instances from taking over its work.
 	LeaseByRole map[string]time.Duration
-	// UsesChains is true if the sweep may combine several cells into one chain.
-	UsesChains bool
+	// OmitsAlikeCells leaves out the cells that only an unusual program tells apart from others, such as the same step of a third order.
+	OmitsAlikeCells bool
 	// HarnessWritesOrders is true if the harness itself writes the orders, using SQL from the manifest.
 	HarnessWritesOrders bool
 	// HasOwnConsumer is false if the harness's own consumer stands in.

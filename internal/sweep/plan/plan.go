@@ -6,7 +6,7 @@
 // connection at one exchange. The [Catalogue] defines extra runs, and cells with long faults such as outages.
 // With [Options.Quick], the plan is a small selection of these cells by their kinds, see quick.go.
 //
-// During the sweep, the package joins cells into chains. It also derives second faults from the history of a trial
+// During the sweep, the package derives second faults from the history of a trial
 // with one fault. A [ScenarioSpace] generates random scenarios.
 package plan
 
@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// LikeliestCells is the number of top-ranked cells of the stepwise run that always get a separate trial. These
-	// cells fail often, and a violation in a chain must be confirmed again in a separate trial.
+	// LikeliestCells is the number of top-ranked cells of the stepwise run that go before the other
+	// recordings and the second faults, because they fail often.
 	LikeliestCells = 5
 	// cellsBeforeSlowCells is how many cells are tested before the slow cells of the catalogue. Most bugs are
 	// found within these first cells. While the slow cells run, enough quick cells remain to keep the other jobs
@@ -74,7 +74,6 @@ func ForRun(rec Recording, o Options) RunPlan {
 	}
 	if run.Name == RunStepwise {
 		promoteFailedPublish(cells)
-		copy(cells, WithoutChains(cells[:min(LikeliestCells, len(cells))]...))
 	}
 	refusals, omittedRefusals := refusalCells(run, o)
 	whole := RunPlan{Recording: rec, Cells: slices.Concat(timed, cells, refusals), Omitted: append(omitted, omittedRefusals...), ExtendedScenario: extended}
@@ -111,9 +110,6 @@ func orderByRank(runs []RunPlan, o Options) []Cell {
 	SortByRank(cells)
 	if o.Quick {
 		return slices.Concat(slow, postponed, cells)
-	}
-	if o.UsesChains {
-		putLastChainsFirst(cells)
 	}
 	cells = slices.Insert(cells, min(max(cellsBeforeSlowCells, len(cells)/2), len(cells)), postponed...)
 	return slices.Insert(cells, min(cellsBeforeSlowCells, len(cells)), slow...)

@@ -6,17 +6,20 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // The quick plan has a few cells of the kinds that catch most known bugs; docs/guides/quick.md lists the kinds.
-// Process starts are the cost that counts. So most cells strike the second order, where they can share a chain,
+// Process starts are the cost that counts. So most cells strike the second order, for which no process must be new,
 // and a process is killed only after a change that outlives it.
 
 const (
-	// maxQuickKills is the largest number of kills of one role in the quick plan's chain, unless more are on the event's path.
+	// maxQuickKills is the largest number of kills of one role in the quick plan, unless more are on the event's path.
 	maxQuickKills = 6
 	// maxQuickCuts is the same limit for cuts.
 	maxQuickCuts = 24
+	// maxQuickFirstUses is the limit for the reads of one role that only a new process makes. Each costs a start.
+	maxQuickFirstUses = 2
 	// maxQuickSecondFaults is the largest number of second faults after the cut at the first publish.
 	maxQuickSecondFaults = 5
 )
@@ -36,6 +39,7 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 		}
 		d.addQuickCutAtSubscription()
 		d.addQuickCellsOfEachOrder()
+		d.addQuickCutsAtFirstUse()
 		d.addQuickStopsAtWork()
 		d.addRefusals(refusalChooser{run, o}.forQuickPlan()...)
 	case RunBatch:
@@ -46,7 +50,8 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 		}
 		d.addQuickCutAtFirstAck()
 	}
-	d.assignSegments()
+	d.omitAlikeCells()
+	d.holdRelaysOfBatch()
 	placeOneOrderForSecondFaults(d.cells)
 	SortByRank(d.cells)
 	cells := withSuspectsFirst(append(quickCatalogueCells(whole.Cells), d.cells...), run, o)
@@ -181,6 +186,38 @@ func (d *cellBuilder) addQuickCellsOfEachOrder() {
 	d.markCellsOffPath(d.cells[earlierCount:], isOnPath)
 }
 
+// addQuickCutsAtFirstUse cuts the reads of the target's own tables that only the first order causes. They fill a cache, which may keep
+// what an error has left.
+func (d *cellBuilder) addQuickCutsAtFirstUse() {
+	countByRole := map[faults.Role]int{}
+	for _, e := range d.run.readsOfFirstOrderOnly() {
+		at := len(d.cells)
+		if countByRole[e.Program()]++; countByRole[e.Program()] <= maxQuickFirstUses {
+			d.addQuickCut(e, e.ProcessedMoment())
+		}
+		if len(d.cells) > at {
+			d.cells[at].MayNotRecur, d.cells[at].NeedsNewProcess, d.cells[at].IsOffPath = true, true, true
+		}
+	}
+}
+
+// readsOfFirstOrderOnly returns the reads that come once in a run of several orders, after its first request and before its second.
+func (r *parsedRun) readsOfFirstOrderOnly() history.Exchanges {
+	if len(r.steps) < 2 {
+		return nil
+	}
+	seriesOf := func(e *history.Exchange) history.Series {
+		return history.Series{Role: e.Program(), Server: e.Link.Server, Label: e.Label.WithoutIdle()}
+	}
+	countBySeries := map[history.Series]int{}
+	for _, e := range r.exchanges {
+		countBySeries[seriesOf(e)]++
+	}
+	return lists.Keep(r.exchanges, func(e *history.Exchange) bool {
+		return countBySeries[seriesOf(e)] == 1 && r.stepOf(e) == 0 && readsOwnTable(e.Label)
+	})
+}
+
 // markCellsOffPath sets [Cell.IsOffPath]. A statement is on the path if the end of its transaction is.
 func (d *cellBuilder) markCellsOffPath(cells []Cell, isOnPath map[*history.Exchange]bool) {
 	for i, c := range cells {
@@ -239,14 +276,15 @@ func QuickFirstFaultCells(cells []Cell) []Cell {
 }
 
 // QuickRecoveryCells returns the quick plan's second faults after a publish has failed. The retry fails too, and a kill
-// and a cut strike each change with which the publisher records the failure.
+// and a cut strike each change with which the publisher records the failure. A role that repairs the failure is also killed.
 func QuickRecoveryCells(rec Recording) []Cell {
 	run := parseRecording(rec)
 	_, firedAt, _ := run.firstFiredFault()
 	retry := run.indexOfRetry(run.Scenario.Faults[0].At, firedAt)
 	cells := slices.DeleteFunc(RecoveryCells(rec, len(run.exchanges)), func(c Cell) bool {
 		i := run.exchangeIndexOf(*c.Fault.At)
-		failsRetry := c.Fault.Do == faults.Cut && label.KindOf(c.Fault.At.Label) == label.KindPublish
+		isOfOtherRole := c.Fault.At.Link.Role != run.Scenario.Faults[0].At.Link.Role
+		failsRetry := isOfOtherRole || c.Fault.Do == faults.Cut && label.KindOf(c.Fault.At.Label) == label.KindPublish
 		return !failsRetry && (i < 0 || i >= retry || run.exchanges[i].Link.Server != faults.Postgres || !makesLastingChange(run.exchanges[i]))
 	})
 	return cells[:min(len(cells), maxQuickSecondFaults)]

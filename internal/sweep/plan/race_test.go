@@ -74,8 +74,8 @@ func TestALateCommitLandsBeforeEachStatementOfTheRelay(t *testing.T) {
 		t.Errorf("cells:\n%q\nwant:\n%q", got, want)
 	}
 	for _, c := range cells {
-		if err := c.Scenario.Validate(); err != nil || c.Segment != nil || !c.Scenario.Overlaps() {
-			t.Errorf("%s: %v, segment %v", c, err, c.Segment)
+		if err := c.Scenario.Validate(); err != nil || !c.Scenario.Overlaps() {
+			t.Errorf("%s: %v", c, err)
 		}
 	}
 	if got := OneCellPerFirstFaultKind(cells); len(got) > 0 {

@@ -36,19 +36,6 @@ func SortByRank(cells []Cell) {
 	slices.SortStableFunc(cells, func(a, b Cell) int { return a.Rank - b.Rank })
 }
 
-// putLastChainsFirst reorders the unlikely cells of a list that is sorted by rank, so that those with a segment come
-// first. A chain takes as long as dozens of separate trials. If it began last, the idle jobs would split it, and each
-// part would start the target again.
-func putLastChainsFirst(cells []Cell) {
-	group := func(c Cell) int {
-		if c.Rank >= rankOtherKill && c.Segment == nil {
-			return 1
-		}
-		return 0
-	}
-	slices.SortStableFunc(cells, func(a, b Cell) int { return group(a) - group(b) })
-}
-
 // promoteFailedPublish makes the cut before the first publish the last of the likeliest cells. Few cells show as many of
 // the known bugs, and its second faults can begin only after it. The cells must be sorted by rank, and stay so.
 func promoteFailedPublish(cells []Cell) {

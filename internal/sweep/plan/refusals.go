@@ -62,7 +62,8 @@ func mayWrite(e *history.Exchange) bool {
 func refusalCells(run *parsedRun, o Options) ([]Cell, []OmittedCell) {
 	d := newCellBuilder(run, o)
 	d.addRefusals(refusalChooser{run, o}.forWholeSweep()...)
-	d.assignSegments()
+	d.omitAlikeCells()
+	d.holdRelaysOfBatch()
 	return d.cells, d.omittedCells
 }
 

@@ -15,15 +15,15 @@ func refusalsIn(cells []plan.Cell) []plan.Cell {
 	return slices.DeleteFunc(slices.Clone(cells), func(c plan.Cell) bool { return c.Fault.Do != faults.Refuse })
 }
 
-func TestEachRoleMeetsEachPassingErrorInAChain(t *testing.T) {
+func TestEachRoleMeetsEachPassingErrorOnce(t *testing.T) {
 	t.Parallel()
 	for _, target := range recordedTargets[:2] { // with three orders, and with one
 		o := target.options()
 		o.Faults = []faults.Kind{faults.Refuse}
 		met := map[string]bool{}
 		for _, c := range plan.New(target.recordings(t)[:1], o).Cells {
-			if err := c.Scenario.Validate(); err != nil || c.Fault.Do != faults.Refuse || c.Segment == nil || c.Fault.DurationText() != "" {
-				t.Errorf("%s is no single refusal in a chain: %v", c, err)
+			if err := c.Scenario.Validate(); err != nil || c.Fault.Do != faults.Refuse || c.Fault.DurationText() != "" {
+				t.Errorf("%s is no single refusal: %v", c, err)
 			}
 			if c.Fault.At.Link.Server == faults.Postgres {
 				met[c.Fault.At.Link.Role+" "+string(c.Fault.With)] = true

@@ -91,7 +91,7 @@ func resendPlan(rec Recording, o Options) RunPlan {
 	if isRaceOfRoute(rec.Run.Name) {
 		return RunPlan{Recording: rec}
 	}
-	o.HasSingleOrder, o.UsesChains = true, false
+	o.HasSingleOrder, o.OmitsAlikeCells = true, false
 	run, shape := parseForOptions(rec, o), o.RouteByName[rec.Run.Scenario.Route]
 	d, exchanges := newCellBuilder(run, o), run.exchangesOfFirstCopy(shape)
 	if !shape.Key.IsSent() { // until its first call, the request has done nothing that a second order would not do too
@@ -106,7 +106,7 @@ func resendPlan(rec Recording, o Options) RunPlan {
 		d.addAppCells(exchanges)
 	}
 	d.markCellsThatMayNotRecur(d.cells)
-	return RunPlan{Recording: rec, Cells: WithoutChains(d.cells...)}
+	return RunPlan{Recording: rec, Cells: d.cells}
 }
 
 // exchangesOfFirstCopy returns the app's work until its first answer, and for a request with a key the commits of the jobs that follow.

@@ -55,10 +55,11 @@ func routePlan(rec Recording, o Options) RunPlan {
 		return resendPlan(rec, o)
 	}
 	stepwise := rec
-	stepwise.Run.Name, o.HasSingleOrder, o.UsesChains = RunStepwise, true, false
+	stepwise.Run.Name, o.HasSingleOrder, o.OmitsAlikeCells = RunStepwise, true, false
 	run, p := parseForOptions(stepwise, o), RunPlan{Recording: rec}
 	cells := withSuspectsFirst(ownCellsOfRoute(run, o), run, o)
-	if slices.Contains(o.RoutesForRelays, rec.Run.Scenario.Route) {
+	testsRelay := slices.Contains(o.RoutesForRelays, rec.Run.Scenario.Route)
+	if testsRelay {
 		ofRelay := ForRun(stepwise, o)
 		cells, p.CellsLeft = append(cells, ofRelay.Cells...), ofRelay.CellsLeft
 	} else {
@@ -68,7 +69,8 @@ func routePlan(rec Recording, o Options) RunPlan {
 		cells = slices.DeleteFunc(cells, run.hitsRequest)
 	}
 	isPlanned := map[string]bool{}
-	for _, c := range WithoutChains(cells...) {
+	for _, c := range cells {
+		c.MayHaveOwnRepair = isFailedFirstPublish(c) && (testsRelay || c.Fault.At.Link.Is(faults.App))
 		if c.RunName = rec.Run.Name; hasOneOrder(c.Scenario) && !isPlanned[c.String()] {
 			p.Cells, isPlanned[c.String()] = append(p.Cells, c), true
 		}

@@ -161,3 +161,25 @@ func abortOrderStep(i int) scenario.Step {
 func numberedOrder(i int) scenario.Order {
 	return scenario.Order{Order: fmt.Sprintf("o%d", i), Customer: fmt.Sprintf("c%d", (i+1)/2)}
 }
+
+// renameOrders returns a copy of the steps in which rename has been applied to each order.
+func renameOrders(steps []scenario.Step, rename func(scenario.Order) scenario.Order) (list []scenario.Step) {
+	for _, step := range steps {
+		switch {
+		case step.Place != nil:
+			o := rename(*step.Place)
+			step.Place = &o
+		case step.Abort != nil:
+			o := rename(*step.Abort)
+			step.Abort = &o
+		case step.Do != nil:
+			step = stepDoing(step.Do.Operation, rename(scenario.Order{Order: step.Do.Order}).Order)
+		}
+		step.Overlap, step.Together = slices.Clone(step.Overlap), renameOrders(step.Together, rename)
+		for i := range step.Overlap {
+			step.Overlap[i] = rename(step.Overlap[i])
+		}
+		list = append(list, step)
+	}
+	return list
+}

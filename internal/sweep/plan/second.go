@@ -2,11 +2,13 @@ package plan
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // DefaultFirstFaultCells returns the cells that get a second fault by default. It selects a cut at a role's first
@@ -81,6 +83,7 @@ func CellsRepeatingFirstKill(seconds []Cell, first faults.Fault) []Cell {
 //     postponing a row and claiming it may have the same label.
 //   - After a cut publish, a cut hits each write to Postgres before the retry. Code that records a
 //     failure seldom expects to fail itself.
+//   - If another role repairs a failed publish, as a sweeper does, a cut and a kill hit that publish.
 func RecoveryCells(rec Recording, limit int) []Cell {
 	run := parseRecording(rec)
 	on, firedAt, fired := run.firstFiredFault()
@@ -92,6 +95,11 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 		d.addRepeatedConnectionBreaks(first, on, firedAt)
 	}
 	seen, retry := map[label.Label]bool{}, run.indexOfRetry(first.At, firedAt)
+	if repair := run.repairOf(first.At, firedAt); repair != nil {
+		at := run.faultPoint(repair, repair.Moments()[0])
+		d.addCell(faults.Fault{At: at, Do: faults.Cut}, rankUnknownOutcome)
+		d.addCell(faults.Fault{At: at, Do: faults.Kill}, rankKillBetweenEffects)
+	}
 	if first.Do.Traits().NeedsRefusal && retry >= 0 {
 		d.addRefusals(refusedRequest{run.exchanges[retry], first.With})
 	}
@@ -161,6 +169,39 @@ func (d *cellBuilder) addRepeatedConnectionBreaks(first faults.Fault, on faults.
 // -1. The retry must have the same label and belong to the same order, because exchanges of other orders may come
 // first.
 func (r *parsedRun) indexOfRetry(p *faults.Point, firedAt int) int {
+	return r.indexOfRepeat(p, firedAt, func(role string) bool { return role == p.Link.Role })
+}
+
+// repairOf returns the publish with which another role has made up for a failed one that nobody has retried, or nil.
+func (r *parsedRun) repairOf(p *faults.Point, firedAt int) *history.Exchange {
+	if p == nil || label.KindOf(p.Label) != label.KindPublish || r.indexOfRetry(p, firedAt) >= 0 {
+		return nil
+	}
+	i := r.indexOfRepeat(p, firedAt, func(string) bool { return true })
+	if i < 0 || r.exchanges[i].Link.Server != p.Link.Server {
+		return nil
+	}
+	return r.exchanges[i]
+}
+
+// DescribeRecovery returns the same text for two trials in which the same statements have made up for a failed publish.
+func DescribeRecovery(rec Recording) string {
+	run := parseRecording(rec)
+	on, firedAt, _ := run.firstFiredFault()
+	role := on.Role
+	if repair := run.repairOf(run.Scenario.Faults[0].At, firedAt); repair != nil {
+		role = repair.Link.Role
+	}
+	var steps []string
+	for i, e := range run.exchanges {
+		if e.Link.Role == role && e.SentIndex > firedAt && e.IsWork() {
+			steps = lists.AppendNew(steps, fmt.Sprint(run.seriesAt(i)))
+		}
+	}
+	return fmt.Sprint(slices.Sorted(slices.Values(steps)))
+}
+
+func (r *parsedRun) indexOfRepeat(p *faults.Point, firedAt int, mayRepeat func(role string) bool) int {
 	if p == nil {
 		return -1
 	}
@@ -171,6 +212,7 @@ func (r *parsedRun) indexOfRetry(p *faults.Point, firedAt int) int {
 		}
 	}
 	return slices.IndexFunc(r.exchanges, func(e *history.Exchange) bool {
-		return e.SentIndex > firedAt && e.Link.Role == p.Link.Role && e.Label == l && (order == "" || r.traffic.WireEventAt(e.ReceivedIndex).Order == order)
+		isAlike := e.Label == l && (order == "" || r.traffic.WireEventAt(e.ReceivedIndex).Order == order)
+		return e.SentIndex > firedAt && mayRepeat(e.Link.Role) && isAlike
 	})
 }

@@ -227,3 +227,32 @@ func TestWhatRecordsAFailedPublishLosesItsConnection(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// repairedBy is a trial in which the app's publish fails, and the role then reads the table and publishes the event.
+func repairedBy(t *testing.T, role, table string) Recording {
+	h, f := newTape("app", "relay"), faults.Fault{At: point(t, `app.0/broker "publish" #1 before`), Do: faults.Cut}
+	h.fired(f, "app.0/broker")
+	h.exchange(role+".0/postgres", 1, 1, "select "+table, 1, "", false)
+	h.exchange(role+".0/broker", 2, 1, "publish", map[string]int{"app": 2, "relay": 1}[role], "", true)
+	return after(h, f)
+}
+
+func TestThePublishOfASweeperGetsSecondFaults(t *testing.T) {
+	for role, want := range map[string][]string{
+		"relay": {`cut at relay.0/broker "publish" #1 before`, `kill at relay.0/broker "publish" #1 before`},
+		"app":   {`cut at app.0/broker "publish" #2 before`},
+	} {
+		if got := texts(QuickRecoveryCells(repairedBy(t, role, "reviews"))); !slices.Equal(got, want) {
+			t.Errorf("after a repair by the %s, the second faults are %q", role, got)
+		}
+	}
+}
+
+func TestRecoveriesDifferByTheirStatements(t *testing.T) {
+	reviews := DescribeRecovery(repairedBy(t, "relay", "reviews"))
+	for table, isSame := range map[string]bool{"reviews": true, "translations": false} {
+		if other := DescribeRecovery(repairedBy(t, "relay", table)); (other == reviews) != isSame {
+			t.Errorf("%s is the same as %s: %t", other, reviews, !isSame)
+		}
+	}
+}

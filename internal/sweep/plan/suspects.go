@@ -52,7 +52,7 @@ func withSuspectsFirst(cells []Cell, run *parsedRun, o Options) []Cell {
 			d.cells[i].Scenario.Workload = suspect.Scenario.Workload[:1:1]
 		}
 	}
-	return append(WithoutChains(d.cells...), cells...)
+	return append(d.cells, cells...)
 }
 
 // markCellsAfterClaims sets [Cell.FollowsClaim].

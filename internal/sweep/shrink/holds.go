@@ -24,7 +24,7 @@ const (
 
 // ProposeHolds proposes scenarios that repeat the timing of a failing trial. Each proposal is the trial's scenario
 // with extra faults that force the same order of exchanges. All proposals are valid, and the most promising one
-// comes first. A chain gets no proposals, because each of its segments numbers the exchanges from 1.
+// comes first. A scenario with segments gets no proposals, because each segment numbers the exchanges from 1.
 //
 // The first proposals reproduce the state of the other connections at the moment when a fault fired. The later
 // proposals reproduce the order of exchanges between two instances.

@@ -9,7 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
-// A story blames the faults of its trial. But a chain places more orders than any recorded run, and a service may fail from those alone.
+// A story blames the faults of its trial. But a scenario may place more orders than any recorded run, and a service may fail from those alone.
 
 // needsControl reports whether the trial's workload may fail without its faults. Each run has passed one order.
 func (tr *Triager) needsControl(x *finding, t Trial) (needs bool) {

@@ -31,9 +31,7 @@ type Findings struct {
 	violationBySignature  map[string]*report.Violation // the key is the property's name and [faultSignature]
 
 	proofs []proof
-	// isAnnouncedEarly is true for a property whose next finding the user has already been told of.
-	isAnnouncedEarly map[string]bool
-	share            timeShare
+	share  timeShare
 
 	isPropertyClaimed         map[string]bool
 	isPropertyWarning         map[string]bool
@@ -94,7 +92,7 @@ func (x *finding) compare(other *finding) int {
 // NewFindings returns an empty collection.
 func NewFindings() *Findings {
 	return &Findings{TriagedPerRole: maxTriagedPerRole, isPropertyClaimed: map[string]bool{}, isPropertyWarning: map[string]bool{}, verdictByProperty: map[string]properties.Verdict{}, reasonsByProperty: map[string]*Reasons{},
-		isAnnouncedEarly: map[string]bool{}, share: timeShare{runBeganAt: time.Now()},
+		share:                timeShare{runBeganAt: time.Now()},
 		violationBySignature: map[string]*report.Violation{}, untriagedByProperty: map[string][]untriagedViolation{}, faultsAndCausesByProperty: map[string][]report.Seen{}}
 }
 

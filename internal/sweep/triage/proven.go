@@ -72,45 +72,6 @@ func (tr *Triager) NewSuspects(ctx context.Context, t Trial) (suspects []Suspect
 	return suspects
 }
 
-// HasSeen reports whether a trial has violated the property.
-func (f *Findings) HasSeen(property string) (isSeen bool) {
-	f.withLock(func() { isSeen = f.hasSighting(property) })
-	return isSeen
-}
-
 func (f *Findings) hasSighting(property string) bool {
 	return len(f.faultsAndCausesByProperty[property]) > 0
-}
-
-// AddIfProven lists the violations of one cell in a chain, if all their causes are covered. Otherwise it adds nothing.
-func (tr *Triager) AddIfProven(ctx context.Context, chain Trial, cell scenario.Scenario) bool {
-	if !tr.Findings.IsQuick || chain.TargetMisbehaved || chain.Judgement.Verdict == properties.UnknownResult {
-		return false
-	}
-	f, sightingsByProperty := tr.Findings, map[string][]report.Sighting{}
-	for _, p := range chain.Judgement.Results {
-		for _, v := range violationsWorthExplaining(chain, p.Violations) {
-			explained, err := tr.explain(ctx, chain, p.Property, v)
-			seen := explained.seenIn(chain)
-			if err != nil || !f.isProven(p.Property, seen, cell) {
-				return false
-			}
-			sightingsByProperty[p.Property] = append(sightingsByProperty[p.Property], seen.Sighting)
-		}
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for property, sightings := range sightingsByProperty {
-		for _, s := range sightings {
-			f.faultsAndCausesByProperty[property] = report.AddSighting(f.faultsAndCausesByProperty[property], s)
-		}
-		f.addUntriagedViolation(property, Trial{Scenario: cell}, tr.Executor.ReplayCommand(cell))
-	}
-	return len(sightingsByProperty) > 0
-}
-
-func (f *Findings) isProven(property string, seen report.Violation, cell scenario.Scenario) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.isAnyAsSimple(f.proofsOf(property, seen), cell)
 }

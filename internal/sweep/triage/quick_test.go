@@ -106,7 +106,7 @@ func TestAProofCoversOnlyWhatTheReportTakesForTheSameBug(t *testing.T) {
 		tr, cell := newTestTriager(t), lost(t, `relay.0/postgres "commit" #1 before`)
 		tr.Findings.isPropertyClaimed[properties.NoLostEvent] = true
 		tr.reportEntryIfNewViolation(properties.NoLostEvent, c.first, cell).Fault = c.saved
-		if got := tr.Findings.isProven(properties.NoLostEvent, c.second, cell.Scenario); got != c.want {
+		if got := tr.Findings.isAnyAsSimple(tr.Findings.proofsOf(properties.NoLostEvent, c.second), cell.Scenario); got != c.want {
 			t.Errorf("%s: the second violation counts as proven: %t", name, got)
 		}
 	}

@@ -21,7 +21,7 @@ func muchSmallerScenarios(s scenario.Scenario, order string) (list []scenario.Sc
 		return scenariosOfOneOrder(s, order)
 	}
 	if len(s.Segments) > 0 {
-		return chainsEndingAtOrder(s, order)
+		return segmentsEndingAtOrder(s, order)
 	}
 	severalFaults := len(s.Faults) > 1 && countHoldsAndDrops(s) == 0
 	manyOrders := scenarioSize(s).Orders > fewOrders
@@ -79,10 +79,10 @@ func (t Trial) withoutUnfiredFaults() []scenario.Scenario {
 	return []scenario.Scenario{s}
 }
 
-// chainsEndingAtOrder returns shortened copies of a chain. Each copy ends with the segment that places the given order,
+// segmentsEndingAtOrder returns shortened copies of a scenario with segments. Each copy ends with the segment that places the given order,
 // and keeps two segments, four segments, and so on. The shortest copy has two segments, because a fault often
 // causes a violation in the next segment.
-func chainsEndingAtOrder(s scenario.Scenario, order string) (list []scenario.Scenario) {
+func segmentsEndingAtOrder(s scenario.Scenario, order string) (list []scenario.Scenario) {
 	all := s.All()
 	end := 1 + SegmentOf(all, order)
 	for n := 2; end > 0 && n < 2*end && len(all) > 2; n *= 2 {

@@ -55,7 +55,7 @@ func TestShortcutsTryEachFaultAlone(t *testing.T) {
 	}
 }
 
-func TestAChainIsShrunkToItsLastSegments(t *testing.T) {
+func TestAScenarioIsShrunkToItsLastSegments(t *testing.T) {
 	of := parse(t, oneOrder+"segments: [{workload: [{place: {order: o2}}]}, {workload: [{place: {order: o3}}]}, {workload: [{place: {order: o4}}]}]\n")
 	for order, want := range map[string]string{"o1": "", "o2": "o1 o2", "o3": "o2 o3; o1 o2 o3", "o4": "o3 o4; o1 o2 o3 o4", "o5": ""} {
 		var got []string

@@ -16,7 +16,7 @@ import (
 // because a lost event can take ten times the delivery deadline to confirm, if the manifest has no `pending`
 // query.
 //
-// A cell of the sweep gets the lower limits, because only its orders can be reduced. Random scenarios, chains and
+// A cell of the sweep gets the lower limits, because only its orders can be reduced. Random scenarios, those with segments and
 // scenarios with several faults get the higher limits, because any of their parts may be unnecessary.
 const (
 	maxCellShrinkAttempts = 16

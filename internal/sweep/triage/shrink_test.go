@@ -28,7 +28,7 @@ func TestWhatIsWorthShrinking(t *testing.T) {
 		{"a random scenario", faulted(oneOrder, kill), true, maxScenarioShrinkAttempts},
 		{"a schedule of few orders", faulted(twoOrders, hold, kill), false, 0},
 		{"a schedule of more orders", faulted(threeOrders, hold, kill), false, maxCellShrinkAttempts},
-		{"a chain", oneOrder + "segments: [{workload: [{place: {order: o2}}]}]\n", false, maxScenarioShrinkAttempts},
+		{"segments", oneOrder + "segments: [{workload: [{place: {order: o2}}]}]\n", false, maxScenarioShrinkAttempts},
 	} {
 		k := tr.newShrinker("no-lost-event", Trial{Scenario: parse(t, c.text), IsRandom: c.random})
 		most := 0

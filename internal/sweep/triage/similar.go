@@ -159,12 +159,8 @@ func (f *Findings) hasUntriagedViolation(property, pointKind string) bool {
 	return slices.ContainsFunc(f.untriagedByProperty[property], func(u untriagedViolation) bool { return u.faultSignature == pointKind })
 }
 
-// faultedRoles returns the roles that a scenario's faults hit. For a chain the result always includes the relay,
-// because a chain kills the relay before each segment that places a batch of orders.
+// faultedRoles returns the roles that a scenario's faults hit.
 func faultedRoles(s scenario.Scenario) (roles []faults.Role) {
-	if len(s.Segments) > 0 && len(s.Operations()) == 0 {
-		roles = append(roles, faults.Relay)
-	}
 	for _, f := range s.AllFaults() {
 		if traits := f.Do.Traits(); !traits.OnlyReorders && traits.ActsOn != faults.AServer {
 			roles = append(roles, faults.Role(f.Target().Role))
@@ -181,22 +177,6 @@ func faultKey(f faults.Fault) string {
 		return ""
 	}
 	return fmt.Sprintf("%s %s at %s/%s %q %s %s", f.Do, f.Server, f.At.Link.Role, f.At.Link.Server, f.At.Label, f.At.Moment, f.With)
-}
-
-// HasSeenChainViolations reports whether a chain's violations are already known. For each property, it takes the
-// chain's first violation and checks that the same fault has violated the property before. An earlier violation
-// with another fault is not enough, because it may be a different bug that the user has accepted as a known
-// failure. For a warning, any earlier one is enough: a relay's timer may show its hazard at any fault of a chain.
-func (f *Findings) HasSeenChainViolations(chain Trial) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return !slices.ContainsFunc(chain.Judgement.Results, func(p properties.Result) bool {
-		if len(p.Violations) == 0 || p.Warning && f.hasSighting(p.Property) {
-			return false
-		}
-		first := report.NewSighting(chain.describeFaultsNearOrder(p.Violations[0].Order), "")
-		return !slices.ContainsFunc(f.faultsAndCausesByProperty[p.Property], func(s report.Seen) bool { return s.Fault == first.Fault && s.Route == chain.Scenario.Route })
-	})
 }
 
 // mergeIfDuplicate merges a shrunk finding into an earlier finding with the same property and [faultSignature].

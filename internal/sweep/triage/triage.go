@@ -147,6 +147,17 @@ func (tr *Triager) addIfNew(t Trial, p properties.Result, explained explainedVio
 	return added
 }
 
+// announce tells the user of a new finding, unless it is only for information.
+func (tr *Triager) announce(property string, p properties.Result, v properties.Violation) {
+	switch {
+	case tr.OnFinding == nil:
+	case p.Warning:
+		tr.OnFinding(fmt.Sprintf("warning, %s: %s", property, v.Summary))
+	case p.Claimed:
+		tr.OnFinding(fmt.Sprintf("violation of %s: %s", property, v.Summary))
+	}
+}
+
 func (tr *Triager) hasStoppedAtFirst() bool {
 	isConfirmed, _ := tr.Findings.FirstConfirmedStatus()
 	return tr.StopAtFirst && isConfirmed

@@ -19,9 +19,10 @@ func (s *Skipper) mayStopMasters() bool {
 	return s.MayStopProcesses && !s.Choice.needsShortSteps.Load()
 }
 
-// stepWorkersFirst calls step, which moves the clock by d.
+// stepWorkersFirst calls step, which moves the clock by d. Another job may have asked for short steps since d was chosen, and this long
+// one is guarded all the same.
 func (s *Skipper) stepWorkersFirst(ctx context.Context, d time.Duration, step func() error) error {
-	if d <= maxStepOfMaster || !s.mayStopMasters() || !s.hasForkedWorker {
+	if d <= maxStepOfMaster || !s.MayStopProcesses || !s.hasForkedWorker {
 		return step()
 	}
 	s.checkWorkers()

@@ -24,7 +24,7 @@ func reachesAQueue() Rule {
 }
 
 // judgeQueuesReached reports only the first event. The cause is in the service's setup, and a violation for every order
-// would put the blame on each fault of a chain.
+// would put the blame on each fault of a long scenario.
 func judgeQueuesReached(f *facts.Facts) (r Finding) {
 	i := slices.IndexFunc(f.Log.Entries, func(e facts.LogEntry) bool { return wouldBeDiscarded(f, e) })
 	if i < 0 {

@@ -10,99 +10,90 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
-// assignSegments gives a segment to each cell that can run in a chain. Two cells get identical segments if they
-// inject the same fault for different orders, such as o2 and o3. Only one of these cells is kept.
-func (d *cellBuilder) assignSegments() {
-	seen, relaysOnlyPoll := map[string]bool{}, d.run.relaysOnlyPoll()
-	var cells []Cell
-	for _, c := range d.cells {
-		if c.Segment = d.segmentOf(c, relaysOnlyPoll); c.Segment != nil && d.options.UsesChains && !d.options.IncludeOmitted {
-			step := c.Segment.Workload[0]
-			state := fmt.Sprint(faults.FormatFaults(c.Segment.Faults), step.Abort != nil, len(step.Apart()))
-			if seen[state] {
-				delete(d.isCell, c.Fault.String())
-				d.omitFault(c.Fault, ReasonSameState)
-				continue
-			}
-			seen[state] = true
+// omitAlikeCells keeps one of the cells that inject the same fault for different orders. That is the earliest one that has an order
+// before it, as most orders do. The first order keeps its cell if only then another order follows, which may show the damage.
+func (d *cellBuilder) omitAlikeCells() {
+	if !d.options.OmitsAlikeCells || d.options.IncludeOmitted {
+		return
+	}
+	states, steps, keptByState := make([]string, len(d.cells)), make([]int, len(d.cells)), map[string]int{}
+	for i, c := range d.cells {
+		states[i], steps[i] = d.stateAt(c)
+		if kept, isKnown := keptByState[states[i]]; !isKnown || steps[kept] <= 0 && steps[i] > 0 {
+			keptByState[states[i]] = i
 		}
-		cells = append(cells, c)
+	}
+	var cells []Cell
+	for i, c := range d.cells {
+		kept := keptByState[states[i]]
+		aloneHasSequel := steps[i] < steps[kept] && steps[kept] == len(d.run.steps)-1
+		if states[i] == "" || i == kept || aloneHasSequel {
+			cells = append(cells, c)
+			continue
+		}
+		delete(d.isCell, c.Fault.String())
+		d.omitFault(c.Fault, ReasonSameState)
 	}
 	d.cells = cells
 }
 
-// segmentOf returns a segment with the cell's faults and the workload step in which they fire. The result is nil if
-// the cell needs a separate trial.
-func (d *cellBuilder) segmentOf(c Cell, relaysOnlyPoll bool) *scenario.Segment {
+// stateAt returns a text that is the same for the same faults at the same place of another order, and the index of the workload step in
+// which they fire. The text is empty if no other cell can stand in for this one.
+func (d *cellBuilder) stateAt(c Cell) (state string, step int) {
 	run, at := d.run, d.run.exchangeIndexOf(*c.Fault.At)
 	if at < 0 || len(run.steps) == 0 {
-		return nil
+		return "", -1
 	}
-	e := run.exchanges[at]
-	segment := scenario.Segment{Pace: run.paceInChain(e, relaysOnlyPoll), Workload: run.steps[0].workload, Faults: c.Scenario.Faults}
-	step := run.stepOf(e)
-	switch {
+	e, list := run.exchanges[at], c.Scenario.Faults
+	step = run.stepOf(e)
+	switch isEarlyPoll := e.IsIdle() && e.DoneIndex < run.steps[0].startIndex; {
 	case step <= 0 && d.needsEmptyTables(at, c.Fault):
-		return nil
-	case e.IsIdle() && e.DoneIndex < run.steps[0].startIndex && len(c.Fault.Drop) == 0:
-		return &segment // a poll before the first order happens again whenever the relay is idle
+		list = nil
+	case isEarlyPoll && len(c.Fault.Drop) == 0: // it happens again whenever the relay is idle
 	case step < 0:
-		return nil
+		list = nil
 	case step > 0 && publishesEarlierOrder(run.traffic.View.Events[:e.DoneIndex+1], run.steps[step].startIndex):
-		// The step began before an earlier event was out, as is usual with a JVM that still loads its classes. So the
-		// numbers include that event's exchanges, and the step's own order would never reach them.
-		segment.Faults = run.countFromFirstStep(c.Scenario.Faults)
-		if segment.Faults == nil || segment.Faults[len(segment.Faults)-1].At.N == 1 && d.needsEmptyTables(at, c.Fault) {
-			return nil
-		}
-		return &segment
+		list = nil // as is usual with a JVM that still loads its classes. The step's numbers then include the earlier event's exchanges.
+	default:
+		list = run.countFromStep(list, step, func(p faults.Point) bool {
+			i := run.exchangeIndexOf(p)
+			return i >= 0 && run.stepOf(run.exchanges[i]) == step && !isSessionSetup(run.exchanges[i])
+		})
 	}
-	segment.Workload = run.steps[step].workload
-	if segment.Faults = run.countFromStep(c.Scenario.Faults, step, func(p faults.Point) bool {
-		i := run.exchangeIndexOf(p)
-		return i >= 0 && run.stepOf(run.exchanges[i]) == step && run.recursInChain(run.exchanges[i])
-	}); segment.Faults == nil {
-		return nil
+	if list == nil {
+		return "", step
 	}
-	return &segment
+	first := run.steps[max(0, step)].workload[0]
+	return fmt.Sprint(faults.FormatFaults(list), first.Abort != nil, len(first.Apart())), step
 }
 
-// WithSegments returns the cells of [RecoveryCells], each with a segment if it can run in a chain. Only the cells
-// that use the workload of the given stepwise run can.
-//
-// A cell that hits a reconnect keeps a separate trial. A client that connects on demand may connect before the first
-// fault, so the reconnect has no certain number in a chain.
-func WithSegments(cells []Cell, stepwise Recording) []Cell {
-	if len(cells) == 0 || cells[0].RecordedRun() != stepwise.Run.Name {
-		return cells
+// holdRelaysOfBatch lets the orders of a batch pile up behind running relays, which saves their start. A fault keeps that start if the
+// relays may treat their first rows in another way than later ones, or if their start may have renumbered its exchange.
+func (d *cellBuilder) holdRelaysOfBatch() {
+	if d.run.Scenario.Pace != scenario.Batch || d.run.publisherRole != faults.Relay || !d.options.OmitsAlikeCells {
+		return
 	}
-	run, cells := parseRecording(stepwise), slices.Clone(cells)
-	for i, c := range cells {
-		first := run.exchangeIndexOf(*c.Scenario.Faults[0].At)
-		if first < 0 || run.stepOf(run.exchanges[first]) < 0 {
-			continue
-		}
-		isWork := func(p faults.Point) bool {
-			return !label.Of(p.Label).IsConnectionSetup() && !label.Of(p.Label).IsIdle()
-		}
-		if list := run.countFromStep(c.Scenario.Faults, 0, isWork); list != nil {
-			cells[i].Segment = &scenario.Segment{Workload: c.Scenario.Workload, Faults: list}
+	relaysOnlyPoll := d.run.relaysOnlyPoll()
+	for i, c := range d.cells {
+		link, isPlain := c.Fault.At.Link, len(c.Scenario.Faults) == 1 && len(c.Fault.Drop) == 0
+		keepsNumber := !link.Is(faults.Relay) || relaysOnlyPoll && label.KindOf(c.Fault.At.Label) == label.KindPublish
+		if state, _ := d.stateAt(c); isPlain && keepsNumber && state != "" {
+			d.cells[i].Scenario.Pace = scenario.Held
 		}
 	}
-	return cells
 }
 
-// needsEmptyTables reports whether a fault at exchange i, which comes before the second step, gets a separate trial.
+// needsEmptyTables reports whether a fault at exchange i, which comes before the second step, is kept beside the same fault for a later order.
 //
 // During the first order the tables are empty and the customer is new. The network traffic does not show whether the
 // recovery code behaves differently in that situation. So for each state that the servers go through, one kill and one
-// cut get separate trials. The batch run and the replicas run leave that to the stepwise run, except for a kill and a
+// cut are kept. The batch run and the replicas run leave that to the stepwise run, except for a kill and a
 // cut at the first publish. A relay without a checkpoint may publish the existing rows as a snapshot, or take over from another relay.
 func (d *cellBuilder) needsEmptyTables(i int, f faults.Fault) bool {
 	if f.Until != nil {
 		return true // no other cell has the same race
 	}
-	if f.Do.Traits().NeedsRefusal { // a request that no later order repeats would not come in a chain
+	if f.Do.Traits().NeedsRefusal { // no later order may repeat the request
 		placed, _ := d.run.Scenario.Orders()
 		return len(placed) > 1 && d.run.exchanges[i+1:].First(func(x *history.Exchange) bool { return x.Series() == d.run.exchanges[i].Series() }) == nil
 	}
@@ -136,34 +127,9 @@ func (r *parsedRun) stepOf(e *history.Exchange) int {
 	return slices.IndexFunc(r.steps, func(s stepSpan) bool { return e.SentIndex >= s.startIndex && e.DoneIndex < s.endIndex })
 }
 
-// countFromFirstStep returns the faults for a segment that repeats the whole workload, or nil if a point would not come again.
-func (r *parsedRun) countFromFirstStep(list []faults.Fault) []faults.Fault {
-	return r.countFromStep(list, 0, func(p faults.Point) bool {
-		i := r.exchangeIndexOf(p)
-		return i >= 0 && r.exchanges[i].SentIndex >= r.steps[0].startIndex && r.recursInChain(r.exchanges[i])
-	})
-}
-
-// recursInChain reports whether the exchange happens again when a running target repeats the same workload step.
-// A segment of the batch run can restart the relays, but only their first start creates a replication slot.
-func (r *parsedRun) recursInChain(e *history.Exchange) bool {
-	restarts := r.Scenario.Pace == scenario.Batch && e.Link.Is(faults.Relay) && !r.usesReplicationStream
-	return restarts || !isSessionSetup(e)
-}
-
 // isSessionSetup reports whether the exchange prepares a connection, and is not repeated for each transaction.
 func isSessionSetup(e *history.Exchange) bool {
 	return e.Kind != label.KindBegin && e.Label.IsConnectionSetup()
-}
-
-// paceInChain returns the pace of the segment for a fault at the exchange. Orders can pile up without a restart of
-// the relays, unless the fault hits an exchange that the relays' start may have caused or renumbered.
-func (r *parsedRun) paceInChain(e *history.Exchange, relaysOnlyPoll bool) scenario.Pace {
-	needsRestart := e.Link.Is(faults.Relay) && (!relaysOnlyPoll || isSessionSetup(e))
-	if r.Scenario.Pace == scenario.Batch && r.publisherRole == faults.Relay && !needsRestart {
-		return scenario.Held
-	}
-	return r.Scenario.Pace
 }
 
 // relaysOnlyPoll reports whether the relays find the rows at their start in the same way as all later rows. That is

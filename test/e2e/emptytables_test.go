@@ -11,24 +11,17 @@ import (
 
 const startsSchema = `CREATE TABLE starts (id bigserial PRIMARY KEY)`
 
-// loseAfterManyStarts has a bug from its fourth start on one database: it marks the first row without publishing
-// it. Only a chain restarts a relay that often.
-func loseAfterManyStarts(ctx context.Context) error {
+// countStarts is a correct relay that stores something when it starts.
+func countStarts(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()
-	counted, lose := false, false
+	isCounted := false
 	return parts.Loop(ctx, func(ctx context.Context, conn parts.Conn) (bool, error) {
-		if !counted {
-			var n int
-			if err := conn.QueryRow(ctx, `INSERT INTO starts DEFAULT VALUES RETURNING id`).Scan(&n); err != nil {
+		if !isCounted {
+			if _, err := conn.Exec(ctx, `INSERT INTO starts DEFAULT VALUES`); err != nil {
 				return false, err
 			}
-			counted, lose = true, n > 3
-		}
-		if lose {
-			tag, err := conn.Exec(ctx, `UPDATE outbox SET published_at = now() WHERE id = (SELECT min(id) FROM outbox WHERE published_at IS NULL)`)
-			lose = err == nil && tag.RowsAffected() == 0
-			return !lose, err
+			isCounted = true
 		}
 		rows, err := conn.Query(ctx, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id LIMIT 100`)
 		if err != nil {
