@@ -28,7 +28,7 @@ const recordingSuffix = ".requests.json"
 // findRoutesOfRecording reports whether the recording has a route that can be judged. The draft then has those routes, and no order.
 func (c *initCommand) findRoutesOfRecording(ctx context.Context, s *session.Session, path string) (bool, error) {
 	if !c.records {
-		return c.findRoutes(ctx, s, manifest.Requests{Send: c.recorder.Sent()}, nil)
+		return c.findRoutes(ctx, s, manifest.Requests{Send: c.recorder.Sent()}, nil, nil)
 	}
 	if len(c.recordOptions.Command) > 0 {
 		requests, err := c.requestsOfCommand(filepath.Dir(path))
@@ -64,7 +64,11 @@ func (c *initCommand) findRecordedRoutes(ctx context.Context, s *session.Session
 		c.linePrinter.printLabeledLine("again", "The requests are played once more, because %s.", recorded.WhyOutdated)
 		recorded = nil
 	}
-	return c.findRoutes(ctx, s, requests, recorded)
+	var saveLater func() error
+	if !c.skipsQuickRun && c.former == nil { // a former manifest gives way only to one whose routes are known to be no worse
+		saveLater = func() error { return c.saveDraft(path) }
+	}
+	return c.findRoutes(ctx, s, requests, recorded, saveLater)
 }
 
 // saveDraftWith leaves the draft without the requests, because it may still get an order in their place.
@@ -112,8 +116,8 @@ func (c *initCommand) saveRecording(file string) error {
 }
 
 // findRoutes gives the draft the keys requests and routes, if one of the requests has a route that can be judged. It plays
-// them unless it gets a recording.
-func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, requests manifest.Requests, recorded *routes.Recording) (bool, error) {
+// them unless it gets a recording. If saveLater is set, the quick run may learn most routes, after it has tried the suspects.
+func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, requests manifest.Requests, recorded *routes.Recording, saveLater func() error) (bool, error) {
 	target, err := c.service.TargetWith(requests)
 	if err != nil {
 		return false, err
@@ -122,7 +126,7 @@ func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, reques
 		s.Next = session.Handover{Routes: recorded.Routes, KeepsJobs: true, SchemaByApp: c.recorder.LastStart().SchemaByApp}
 	}
 	c.linePrinter.printLabeledLine("routes", "sending each kind of request again from the state before it, to see what it owes")
-	found, err := routes.Learn(ctx, s, target, c.app.progressMeter.CallbackForTarget(c.manifestFileName))
+	found, err := routes.Learn(ctx, s, target, saveLater != nil, c.app.progressMeter.CallbackForTarget(c.manifestFileName))
 	c.app.progressMeter.ClearStatusLine()
 	if failure, isOfTarget := errors.AsType[*trial.TargetError](err); isOfTarget {
 		c.linePrinter.printLabeledLine("not judged", "%v", failure)
@@ -130,8 +134,26 @@ func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, reques
 	} else if err != nil {
 		return false, err
 	}
-	if c.printRoutes(found); len(found.Judged) == 0 {
+	if learnRest := found.LearnRest; learnRest != nil {
+		c.service.TakeRoutes(requests, nil)
+		found.LearnRest = func(ctx context.Context, r *sweep.Run) (sweep.Routes, error) {
+			all, err := learnRest(ctx, r)
+			if c.app.progressMeter.ClearStatusLine(); err == nil && c.takeRoutes(requests, all) {
+				err = saveLater()
+			}
+			return all, err
+		}
+	} else if !c.takeRoutes(requests, found) {
 		return false, nil
+	}
+	s.Next = session.Handover{Routes: routes.Known(found), KeepsJobs: true}
+	return true, nil
+}
+
+// takeRoutes prints the routes. It reports whether any can be judged, and then gives them to the draft.
+func (c *initCommand) takeRoutes(requests manifest.Requests, found sweep.Routes) bool {
+	if c.printRoutes(found); len(found.Judged) == 0 {
+		return false
 	}
 	c.service.TakeRoutes(requests, routes.Entries(found))
 	for _, r := range found.Judged {
@@ -139,8 +161,7 @@ func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, reques
 			c.service.NoteGuessedKey(r.Name, r.Resend.Key.Rule)
 		}
 	}
-	s.Next = session.Handover{Routes: routes.Known(found), KeepsJobs: true}
-	return true, nil
+	return true
 }
 
 func (c *initCommand) printRoutes(found sweep.Routes) {
@@ -171,7 +192,7 @@ func (c *initCommand) printRoutes(found sweep.Routes) {
 func findUpdatesOfRoutes(ctx context.Context, s *session.Session, target manifest.Target) ([]watch.Update, error) {
 	listed := target.Routes
 	target.Routes = nil
-	found, err := routes.Learn(ctx, s, target, nil)
+	found, err := routes.Learn(ctx, s, target, false, nil)
 	merged, hasGrown := routes.Merge(listed, routes.Entries(found))
 	if err != nil || !hasGrown {
 		return nil, err
@@ -199,7 +220,7 @@ func routesAsLists(entries map[string]manifest.Route) map[string]map[string]any 
 func (c *initCommand) completeOrders(ctx context.Context, s *session.Session, found *watch.Findings) error {
 	err := c.askForMissing(ctx, service.Committed, service.EventOrder, service.EventID)
 	if others := found.Operations.Others; err == nil && len(others) > 0 && len(c.service.Finish()) == 0 {
-		_, err = c.findRoutes(ctx, s, manifest.Requests{Send: others}, nil)
+		_, err = c.findRoutes(ctx, s, manifest.Requests{Send: others}, nil, nil)
 	}
 	return err
 }

@@ -57,6 +57,9 @@ func (r *Run) needsFirstUse(s scenario.Scenario) bool {
 	if s.Route == "" || !r.Options.Quick {
 		return true
 	}
+	if r.routes.LearnRest != nil { // the sweep records the suspects again
+		return false
+	}
 	isItsRun := func(run plan.Run) bool {
 		route, isRouteRun := plan.RouteOfRun(run.Name)
 		testsRelay := isRouteRun && !plan.IsResendRun(run.Name) && slices.Contains(r.routesForRelays(), route)

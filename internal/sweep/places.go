@@ -57,8 +57,7 @@ type placeSearch struct {
 	early    sync.WaitGroup
 
 	// turn is held during an early search.
-	turn sync.Mutex
-	// finderByRoute has the finder for the route of the stepwise run under the empty name.
+	turn          sync.Mutex
 	finderByRoute map[string]*places.Finder
 }
 
@@ -124,12 +123,12 @@ func (p *placeSearch) routeOf(b places.Bug) string {
 }
 
 func (p *placeSearch) finderOf(b places.Bug) *places.Finder {
-	name := p.routeOf(b)
+	name := b.Scenario.Route
 	if p.finderByRoute[name] == nil {
 		p.finderByRoute[name] = &places.Finder{}
 	}
 	own := p.stepwise()
-	if name != "" {
+	if p.routeOf(b) != "" || own.History == nil {
 		own, _ = p.run.Recorder.recordingOfRun(plan.RunOfRoute(name))
 	}
 	p.finderByRoute[name].Stepwise = own.History

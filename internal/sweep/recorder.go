@@ -48,6 +48,10 @@ type Recorder struct {
 	extraRecordingsByRun map[string][]plan.Recording
 }
 
+func newRecorder(r *Run) *Recorder {
+	return &Recorder{run: r, extraRecordingsByRun: map[string][]plan.Recording{}}
+}
+
 // FaultFreeRuns returns the workloads that the run records.
 func (r *Run) FaultFreeRuns() []plan.Run { return r.withRouteRuns(r.runsOfOrders()) }
 

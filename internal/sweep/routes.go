@@ -31,6 +31,8 @@ type Routes struct {
 	Unjudged []UnjudgedRoute
 	// Silent names the writing routes without an output. Notes say what else is not tested, and Doubts why the run cannot pass.
 	Silent, Notes, Doubts []string
+	// LearnRest is set if only the suspects have been learned, see [Options.TriesSuspectsFirst]. It returns all routes.
+	LearnRest func(context.Context, *Run) (Routes, error)
 }
 
 // RouteSource returns a run's routes, or at least those that the scenario needs.
@@ -50,7 +52,9 @@ type routeState struct {
 
 // UseRoutes must be called before the first trial.
 func (r *Run) UseRoutes(routes Routes) {
-	r.routes.Routes = routes
+	if r.routes.Routes = routes; routes.LearnRest != nil {
+		return
+	}
 	if manifest.HasOnlyRoutes(r.Target.Manifest) && len(routes.Judged) > 0 {
 		r.routes.lead = routes.Judged[max(0, slices.IndexFunc(routes.Judged, func(x *trial.Route) bool { return x.Repeated != nil }))]
 		r.Baselines.defaultRoute = r.routes.lead.Name

@@ -104,28 +104,29 @@ type Run struct {
 	Baselines *Baselines
 	Findings  *triage.Findings
 
-	startedAt        time.Time
-	judgeHistory     func([]properties.Event) properties.Judgement // [properties.Judge], except in tests
-	progress         *progressMeter
-	coverage         *coverage
-	hazardCount      int // the number of hazards for which [scheduler.queueKillsIfHazard] has added cells
-	planDigest       string
-	explorationStats *report.Explored
-	runPlans         []plan.RunPlan // the plans of the recordings so far
-	runsNotRecorded  []string
-	failedBefore     []faults.Fault
-	incidents        *incidentPlayer
-	wasInterrupted   bool
-	notes            *closingNotes
-	pendingControl   pendingControl
-	operations       operationLearner
-	routes           routeState
-	realWaits        realWaits
-	proofs           proofsUnderWay
-	memories         memories
-	places           *placeSearch // nil unless a person waits for the result
-	skippedTime      atomic.Int64 // a time.Duration
-	declinesByItself atomic.Bool  // see [gate.Question.DeclinesByItself]
+	startedAt         time.Time
+	judgeHistory      func([]properties.Event) properties.Judgement // [properties.Judge], except in tests
+	progress          *progressMeter
+	coverage          *coverage
+	hazardCount       int // the number of hazards for which [scheduler.queueKillsIfHazard] has added cells
+	planDigest        string
+	explorationStats  *report.Explored
+	runPlans          []plan.RunPlan // the plans of the recordings so far
+	runsNotRecorded   []string
+	failedBefore      []faults.Fault
+	earlyResultByCell map[string]report.Cell
+	incidents         *incidentPlayer
+	wasInterrupted    bool
+	notes             *closingNotes
+	pendingControl    pendingControl
+	operations        operationLearner
+	routes            routeState
+	realWaits         realWaits
+	proofs            proofsUnderWay
+	memories          memories
+	places            *placeSearch // nil unless a person waits for the result
+	skippedTime       atomic.Int64 // a time.Duration
+	declinesByItself  atomic.Bool  // see [gate.Question.DeclinesByItself]
 	// hasSeenLateDelivery is true once a trial has passed after its event or effect had to wait for a time in a row.
 	hasSeenLateDelivery atomic.Bool
 	// hasWaitedOutLease is true once a trial has passed after its publisher had polled past an event for a long time. A
@@ -143,7 +144,7 @@ func New(target targets.Target, o Options, servers Servers, pool *Pool, start ti
 	if o.Quick {
 		r.Findings.TriagedPerRole, r.Findings.IsQuick = 1, true // a pull request needs its verdict soon, and one scenario is enough to begin the fix
 	}
-	r.Recorder = &Recorder{run: r, extraRecordingsByRun: map[string][]plan.Recording{}}
+	r.Recorder = newRecorder(r)
 	r.incidents = &incidentPlayer{run: r}
 	r.notes = &closingNotes{isExitExpected: target.Limits.ExitsOnError}
 	r.progress = &progressMeter{options: &r.Options, findings: r.Findings, timeSpent: secondsByActivity{}}
@@ -167,6 +168,9 @@ func (r *Run) Execute(ctx context.Context) (report.Result, error) {
 
 func (r *Run) executePhases(ctx context.Context) (err error) {
 	if r.planDigest, err = planDigest(r.Target, r.Options); err != nil {
+		return err
+	}
+	if err := r.trySuspectsAndLearnRest(ctx); err != nil || r.HasStoppedAtViolation() {
 		return err
 	}
 	if err := r.recordBeforeFaults(ctx); err != nil || r.HasStoppedAtViolation() {

@@ -97,7 +97,7 @@ func (s *scheduler) queueCellsOf(ctx context.Context, rec plan.Recording) error 
 		r.addRunPlan(run)
 		all := plan.Order(r.runPlans, o)
 		races := s.secondFaults.addRun(rec, all)
-		own := r.selectShardCells(slices.Clone(run.Cells))
+		own := r.selectShardCells(r.withoutEarlyCells(run.Cells))
 		s.progress.add(own)
 		s.queue.mergeCells(own, all)
 		s.queueSecondFaults(plan.LikeliestCells, races)

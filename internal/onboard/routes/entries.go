@@ -16,9 +16,9 @@ import (
 )
 
 // Learn finds the routes of a built target outside of a run. It leaves its first jobs standing, so that the next run may get them.
-// The function onProgress may be nil.
-func Learn(ctx context.Context, s *session.Session, t manifest.Target, onProgress func(sweep.Progress)) (found sweep.Routes, _ error) {
-	o := sweep.Options{Progress: onProgress, Secrets: s.SecretsOf(t), Log: cmp.Or(s.Options.Stack.Log, slog.New(slog.DiscardHandler))}
+// If that run is a quick one, it may also get [sweep.Routes.LearnRest]. The function onProgress may be nil.
+func Learn(ctx context.Context, s *session.Session, t manifest.Target, precedesQuickRun bool, onProgress func(sweep.Progress)) (found sweep.Routes, _ error) {
+	o := sweep.Options{Quick: precedesQuickRun, Progress: onProgress, Secrets: s.SecretsOf(t), Log: cmp.Or(s.Options.Stack.Log, slog.New(slog.DiscardHandler))}
 	r, err := s.NewRun(ctx, t, o, time.Now())
 	if err != nil {
 		return sweep.Routes{}, err

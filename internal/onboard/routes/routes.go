@@ -31,7 +31,7 @@ func AddTo(ctx context.Context, s *session.Session, r *sweep.Run, sc scenario.Sc
 	}
 	found, err := find(ctx, s, r, sc)
 	if errors.Is(err, trial.ErrGivenUp) {
-		found, err = sweep.Routes{Doubts: []string{"the time budget ended before the routes were known"}}, nil
+		found, err = sweep.Routes{Doubts: []string{sweep.DoubtOfUnlearnedRoutes}}, nil
 	}
 	if err != nil {
 		return errors.Join(err, r.Pool.StopAddedJobs())
@@ -44,8 +44,10 @@ func AddTo(ctx context.Context, s *session.Session, r *sweep.Run, sc scenario.Sc
 type finder struct {
 	run *sweep.Run
 	*playback
-	lessons []*lesson
-	found   sweep.Routes
+	// lessonBySample has nil for a lesson that is still to come. lessons has the others.
+	lessonBySample, lessons []*lesson
+	suspectNames            []string
+	found                   sweep.Routes
 }
 
 // find plays the requests on the run's jobs, unless that has been done, and learns the routes.
@@ -78,11 +80,43 @@ func (p *OnePass) Routes(ctx context.Context, r *sweep.Run, sc scenario.Scenario
 }
 
 // learnFrom learns the routes of a pass on the run's jobs.
-func learnFrom(ctx context.Context, pass *playback, r *sweep.Run, sc scenario.Scenario) (_ sweep.Routes, err error) {
+func learnFrom(ctx context.Context, pass *playback, r *sweep.Run, sc scenario.Scenario) (sweep.Routes, error) {
 	f := &finder{run: r, playback: pass}
 	if only := cmp.Or(sc.Route, r.Options.Route); only != "" {
 		f.samples = lists.Keep(f.samples, func(x *sample) bool { return x.Name == baseName(only) })
 	}
+	f.lessonBySample, f.suspectNames = make([]*lesson, len(f.samples)), f.namesOfSuspects()
+	if r.Options.TriesSuspectsFirst() && len(sc.Workload) == 0 {
+		suspects, err := f.learnSuspects(ctx)
+		if err != nil || len(suspects) > 0 {
+			return sweep.Routes{Judged: suspects, LearnRest: func(ctx context.Context, r *sweep.Run) (sweep.Routes, error) { return f.learnRest(ctx, r, sc) }}, err
+		}
+	}
+	return f.learnRest(ctx, r, sc)
+}
+
+func (p *playback) namesOfSuspects() (names []string) {
+	steps := p.whole.StepsByRequest()
+	for _, s := range p.samples {
+		if steps[slices.Index(p.whole.Requests, s.PlayedRequest)].Suspect() != "" {
+			names = lists.AppendNew(names, s.Name)
+		}
+	}
+	return names
+}
+
+// learnSuspects returns those routes with suspect steps that can be judged.
+func (f *finder) learnSuspects(ctx context.Context) ([]*trial.Route, error) {
+	if err := f.takeAll(ctx, f.firstLessonJob(), func(s *sample) bool { return slices.Contains(f.suspectNames, s.Name) }); err != nil {
+		return nil, err
+	}
+	f.nameRoutes()
+	return f.found.Judged, nil
+}
+
+// learnRest takes the remaining lessons on the run's jobs, and returns all routes.
+func (f *finder) learnRest(ctx context.Context, r *sweep.Run, sc scenario.Scenario) (_ sweep.Routes, err error) {
+	f.run, f.found = r, sweep.Routes{}
 	if err := f.takeLessons(ctx); err != nil {
 		return f.found, err
 	}
@@ -193,7 +227,8 @@ func (f *finder) addJudged(name string, l *lesson, r *route.Route) {
 	if l.isUrgent && r.KeyKind().IsSent() {
 		f.found.Doubts = append(f.found.Doubts, name+" is accepted only for seconds after its recording, so its later retries are not tested: allow five minutes in the test")
 	}
-	l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session, Logins: l.logins, IsUrgent: l.isUrgent, IsSuspect: l.isSuspect()}
+	isSuspect := slices.Contains(f.suspectNames, l.Name) || l.isSuspect() // in the pass, other requests may have blurred its steps
+	l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session, Logins: l.logins, IsUrgent: l.isUrgent, IsSuspect: isSuspect}
 	f.found.Judged = append(f.found.Judged, l.judged)
 }
 

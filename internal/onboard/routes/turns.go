@@ -16,10 +16,8 @@ import (
 
 // takeLessons begins in the processes of the pass, if they still run. It begins again on a boot if their memory may have hidden a step.
 func (f *finder) takeLessons(ctx context.Context) error {
-	first := f.lessonJob(nil)
-	// Only a new app shows whether a login or a basket is in the state, or in its memory.
-	first.needsNewApp = f.isRemembered && slices.ContainsFunc(f.samples, func(s *sample) bool { return len(sessionOf(s.request, s.earlierRequests).earlier) > 0 })
-	if err := f.takeAll(ctx, first); err != nil || !f.isRemembered {
+	first, isAny := f.firstLessonJob(), func(*sample) bool { return true }
+	if err := f.takeAll(ctx, first, isAny); err != nil || !f.isRemembered {
 		return err
 	}
 	missed := f.missedStep()
@@ -27,7 +25,16 @@ func (f *finder) takeLessons(ctx context.Context) error {
 		return nil
 	}
 	f.run.Options.Log.Debug("the lessons begin again on a boot", "missed", missed)
-	return f.takeAll(ctx, first.onBoot())
+	clear(f.lessonBySample)
+	return f.takeAll(ctx, first.onBoot(), isAny)
+}
+
+// firstLessonJob asks for a new app if a request needs an earlier one. Only that shows whether a login or a basket is in the state, or
+// in the app's memory.
+func (f *finder) firstLessonJob() lessonJob {
+	first, needsEarlier := f.lessonJob(nil), func(s *sample) bool { return len(sessionOf(s.request, s.earlierRequests).earlier) > 0 }
+	first.needsNewApp = f.isRemembered && len(f.lessons) == 0 && slices.ContainsFunc(f.samples, needsEarlier)
+	return first
 }
 
 // missedStep returns a kind of step that the pass has had more often than the lessons explain, or "".
@@ -39,19 +46,23 @@ func (f *finder) missedStep() string {
 	return f.background.MissedStep(f.whole, repeats)
 }
 
-// takeAll stays on one job while a lesson there is quicker than the boot of another. The first lesson gets the options of first.
-func (f *finder) takeAll(ctx context.Context, first lessonJob) error {
+// takeAll takes the wanted lessons that are still to come. It stays on one job while a lesson there is quicker than the boot of another.
+// The first lesson gets the options of first.
+func (f *finder) takeAll(ctx context.Context, first lessonJob, isWanted func(*sample) bool) error {
 	const lessonsToMeasure, shortestBoot = 2, 2 * time.Second // a further job needs servers too
-	f.lessons = make([]*lesson, len(f.samples))
-	f.run.ReportProgress("routes", 0, len(f.samples))
+	keepLessons := func() { f.lessons = lists.Keep(f.lessonBySample, func(l *lesson) bool { return l != nil }) }
+	keepLessons()
+	defer keepLessons()
 	var done atomic.Int32
+	earlierCount := len(f.lessons)
+	f.run.ReportProgress("routes", earlierCount, len(f.samples))
 	take := func(ctx context.Context, job sweep.RequestObserver, i int, how lessonJob) (err error) {
 		how.RequestObserver = job
-		f.lessons[i], err = f.takeLesson(ctx, how, *f.samples[i])
-		f.run.ReportProgress("routes", int(done.Add(1)), len(f.samples))
+		f.lessonBySample[i], err = f.takeLesson(ctx, how, *f.samples[i])
+		f.run.ReportProgress("routes", earlierCount+int(done.Add(1)), len(f.samples))
 		return err
 	}
-	turns, usual := f.turns(), f.lessonJob(nil)
+	turns, usual := lists.Keep(f.turns(), func(i int) bool { return f.lessonBySample[i] == nil && isWanted(f.samples[i]) }), f.lessonJob(nil)
 	for how, isQuick := first, false; len(turns) > 0 && usual.use == trial.ReuseSystem; how, turns = usual, turns[1:] {
 		if !isQuick && done.Load() >= lessonsToMeasure {
 			break
