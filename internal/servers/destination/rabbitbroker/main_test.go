@@ -77,6 +77,7 @@ func TestRabbitMQ(t *testing.T) {
 	})
 	t.Run("log", func(t *testing.T) { testLog(t, r) })
 	t.Run("missing queue", func(t *testing.T) { testMissingQueue(t, r) })
+	t.Run("extended", func(t *testing.T) { testExtend(t, r) })
 	t.Run("headers", func(t *testing.T) { testHeaders(t, r) })
 	t.Run("transactions", func(t *testing.T) { testTransactions(t, r) })
 	t.Run("refusals", func(t *testing.T) { testRefusals(t, r) })

@@ -39,6 +39,25 @@ func (r *RabbitMQ) NewStream(ctx context.Context, l broker.Layout) (broker.Strea
 	if err != nil {
 		return nil, err
 	}
+	s, err := v.setUp(ctx, l)
+	if err != nil {
+		return nil, errors.Join(err, v.drop(context.WithoutCancel(ctx)))
+	}
+	v.isInUse.Store(true)
+	r.prepareSpareVhost()
+	return s, nil
+}
+
+// Extend implements [broker.Extender]. It fails if a client has declared an exchange or a queue of the layout in another way.
+func (s *Stream) Extend(ctx context.Context, l broker.Layout) (broker.Stream, error) {
+	next, err := s.setUp(ctx, l)
+	if err != nil {
+		return nil, err
+	}
+	return next, nil
+}
+
+func (v *vhost) setUp(ctx context.Context, l broker.Layout) (*Stream, error) {
 	s := &Stream{vhost: v, topics: slices.Clone(l.Topics), exchangeType: cmp.Or(l.ExchangeType, amqp.ExchangeTopic), queues: slices.Clone(l.Queues), deliveryLimitByQuorumQueue: l.DeliveryLimitByQuorumQueue}
 	if len(s.topics) == 0 {
 		s.topics = []string{brokers.DefaultExchange}
@@ -46,10 +65,8 @@ func (r *RabbitMQ) NewStream(ctx context.Context, l broker.Layout) (broker.Strea
 	s.routes.layout = l
 	s.observer.ledger.watchOwnCopies(l.BuiltinConsumerQueue, s.topics.Literals())
 	if err := errors.Join(s.applyDeliveryLimit(ctx), s.declareLayout()); err != nil {
-		return nil, errors.Join(fmt.Errorf("set up the virtual host %s: %w", v.name, err), v.drop(context.WithoutCancel(ctx)))
+		return nil, fmt.Errorf("set up the virtual host %s: %w", v.name, err)
 	}
-	v.isInUse.Store(true)
-	r.prepareSpareVhost()
 	return s, nil
 }
 
