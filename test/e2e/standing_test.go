@@ -66,7 +66,6 @@ func visitCells(t *testing.T, r *run, cells []plan.Cell) map[report.Status]int {
 }
 
 func TestASystemServesOnlyAsManyTrialsAsAllowed(t *testing.T) {
-	t.Parallel()
 	r := prepareRun(t, borrowSession(t), reference(t))
 	for limit, want := range map[int][]bool{0: {false, true, true}, 2: {false, true, false}} {
 		var got []bool
@@ -86,7 +85,6 @@ func TestASystemServesOnlyAsManyTrialsAsAllowed(t *testing.T) {
 
 // The reader must get neither the restored rows nor the event of the cell before, which has the same order.
 func TestAReaderOfTheLogStartsAnewInAStandingSystem(t *testing.T) {
-	t.Parallel()
 	r := prepareRun(t, borrowSession(t), findBuiltin(t, "cdc").Target)
 	v := executeAfterAnotherCell(t, r, withFaults(oneOrder, faultAt(`relay.0/broker "publish" #1 before`, "kill")))
 	wantViolated(t, v, nil)
