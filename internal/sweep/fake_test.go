@@ -198,13 +198,3 @@ func wantEqual[T comparable](t *testing.T, what string, got []T, want ...T) {
 }
 
 func (j *fakeJob) WhyNotApplicable(scenario.Scenario) string { return j.notApplicable }
-
-// losesAt answers with a loss in each trial that has a fault at the label.
-func losesAt(label string) func(call) answer {
-	return func(c call) answer {
-		if labelsOf(c.scenario) == label {
-			return loss("o1")
-		}
-		return answer{}
-	}
-}

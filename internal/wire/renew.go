@@ -61,7 +61,7 @@ func (b *Board) IsAtRest() bool {
 	return true
 }
 
-// CanRenew reports whether no fault has left a trace on a link, and no client reads a database's log or is unreadable.
+// CanRenew reports whether no fault has left a trace on a link, and no client is unreadable.
 func (b *Board) CanRenew() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -82,7 +82,7 @@ func (c *conn) canServeAnotherTrial() bool {
 	if !c.isLive() {
 		return !c.keepServerSideOpen && !c.keepClientSideOpen
 	}
-	return !c.isUndecodable && !c.isReplicationStream && !c.isHeldBack()
+	return !c.isUndecodable && !c.isHeldBack()
 }
 
 // Counts holds how many requests of each label the links of one instance had numbered at some moment. It never changes.

@@ -71,7 +71,3 @@ func (tr *Triager) NewSuspects(ctx context.Context, t Trial) (suspects []Suspect
 	}
 	return suspects
 }
-
-func (f *Findings) hasSighting(property string) bool {
-	return len(f.faultsAndCausesByProperty[property]) > 0
-}
