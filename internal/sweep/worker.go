@@ -192,7 +192,7 @@ func (w Worker) ReplayCommand(s scenario.Scenario) string {
 		runs = w.run.runsOf(route)
 	}
 	for _, run := range runs {
-		if len(s.Segments)+len(s.Pooler) > 0 || s.Sequences > 0 || s.Watch != "" || !isSamePace(s.Pace, run.Scenario.Pace) || s.Replicas != run.Scenario.Replicas || !reflect.DeepEqual(s.Workload, run.Scenario.Workload) {
+		if !hasWorkloadOf(run, s) {
 			continue
 		}
 		words := []string{"replay", faults.FormatFaults(s.Faults), "--target", target, "--run", run.Name, "--orders", orders}
@@ -210,5 +210,11 @@ func (w Worker) ReplayCommand(s scenario.Scenario) string {
 	return ""
 }
 
-// isSamePace takes held relays for those that start late, which the command line can name.
-func isSamePace(a, b scenario.Pace) bool { return a == b || a.PilesUpOrders() && b.PilesUpOrders() }
+// hasWorkloadOf takes held relays for those that start late, which the command line can name.
+func hasWorkloadOf(run plan.Run, s scenario.Scenario) bool {
+	if len(s.Segments)+len(s.Pooler) > 0 || s.Sequences > 0 || s.Watch != "" {
+		return false
+	}
+	isSamePace := s.Pace == run.Scenario.Pace || s.Pace.PilesUpOrders() && run.Scenario.Pace.PilesUpOrders()
+	return isSamePace && s.Replicas == run.Scenario.Replicas && reflect.DeepEqual(s.Workload, run.Scenario.Workload)
+}

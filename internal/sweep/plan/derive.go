@@ -139,8 +139,11 @@ func (d *cellBuilder) isCoveredByFirstInstance(e *history.Exchange) bool {
 	p := d.run.faultPoint(e, e.ProcessedMoment())
 	first := *p
 	first.Link.Index, first.N = min(p.Link.Index, 0), 1 // faults.Any is negative, and stays
-	return d.options.OmitsAlikeCells && (isSessionSetup(e) || e.IsIdle()) && e.N == 1 && first != *p &&
-		d.run.exchangeIndexOf(first) >= 0 && d.options.wantsPoint(faults.Fault{At: &first})
+	isOfStartup := (isSessionSetup(e) || e.IsIdle()) && e.N == 1
+	if !d.options.OmitsAlikeCells || !isOfStartup || first == *p {
+		return false
+	}
+	return d.run.exchangeIndexOf(first) >= 0 && d.options.wantsPoint(faults.Fault{At: &first})
 }
 
 // findSameStateExchanges returns the indexes of the exchanges that need no cells, because the servers and the
@@ -189,6 +192,8 @@ func breaksLink(t faults.Traits) bool {
 func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e *history.Exchange) {
 	for _, m := range e.Moments() {
 		f := faults.Fault{At: d.run.faultPoint(e, m), Do: kind}
+		isCutBefore := m == faults.Before && kind == faults.Cut
+		failsConnect := isCutBefore && e.Kind == label.KindConnect && e.IsTwoWay()
 		switch {
 		case e.IsRepeatedIdle():
 			d.omitFault(f, ReasonIdle)
@@ -196,9 +201,9 @@ func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e *history.Ex
 			d.omitFault(f, ReasonSetup)
 		case m == faults.After && e.InTx && d.wantsFaultAtNextRequest(kind, i):
 			d.omitFault(f, ReasonNextRequest)
-		case m == faults.Before && kind == faults.Cut && e.IsUndoneByDisconnect() && d.wantsFaultAfterProcessing(e, kind):
+		case isCutBefore && e.IsUndoneByDisconnect() && d.wantsFaultAfterProcessing(e, kind):
 			d.omitFault(f, ReasonTransient)
-		case m == faults.Before && kind == faults.Cut && e.Kind == label.KindConnect && e.IsTwoWay() && d.options.OmitsAlikeCells && d.wantsFaultAfterProcessing(e, kind):
+		case failsConnect && d.options.OmitsAlikeCells && d.wantsFaultAfterProcessing(e, kind):
 			d.omitFault(f, ReasonFailedConnect)
 		default:
 			d.addCell(f, rankOfConnectionBreak(e, m))
