@@ -33,6 +33,8 @@ type Baseline struct {
 	Delivery time.Duration `json:"delivery_ns,omitempty"`
 	// Subscriptions is the number of consumers that the broker knew in the end, without the abandoned ones.
 	Subscriptions int `json:"subscriptions,omitempty"`
+	// PollInterval is the longest pause between two idle polls. A trial that takes over a running relay begins in the middle of one.
+	PollInterval time.Duration `json:"poll_interval_ns,omitempty"`
 	// PollsRarely means that an event waited for longer than ten times drain.seconds, only because the publisher did not poll.
 	PollsRarely bool `json:"polls_rarely,omitempty"`
 	// Told means that the Postgres WAL showed every committed order as a row of the orders table.

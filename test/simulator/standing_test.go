@@ -230,3 +230,18 @@ func describeTrial(out trial.Outcome) string {
 	head := out.History[0].Trial
 	return fmt.Sprint(head.Route, head.Orders, head.Faults)
 }
+
+// The standing trial begins between two polls, and the poll after the cut fails without a trace.
+func TestASimulatedSlowPollerKeepsItsIntervalInAStandingSystem(t *testing.T) {
+	for _, bug := range []Bug{NoBug, LoopEndsOnError} {
+		d := ordinaryDraw()
+		d.pollEvery(time.Minute)
+		d.Bug, d.Batch, d.Lease, d.LeaseTime, d.Redelivery = bug, 1, LeaseInMemory, 10*time.Second, 10*time.Second
+		d.Background, d.Memory = Background{Heartbeat: 30 * time.Second, CacheTime: 10 * time.Minute}, Memory{AppCache: RefusesRepeat, Cursor: CursorOnID}
+		d.Machine.HasRealClock, d.Machine.StartTime, d.CellSeed, d.FirstCellCount = true, 5*time.Second, 1125870884, 2
+		v, err := d.simulate(t.Context(), t.TempDir(), nil)
+		if want := map[Bug]properties.Verdict{NoBug: properties.Pass, LoopEndsOnError: properties.Fail}[bug]; err != nil || v.Verdict != want {
+			t.Errorf("%s: got %+v (%v), want %s", bug, v, err, want)
+		}
+	}
+}

@@ -147,6 +147,9 @@ func (f *Fold) Observe(e *history.Event) {
 		fallthrough
 	case e.Process != nil:
 		f.disturbedInRealTime = f.clock.realTime(e.At)
+		if e.Process != nil && e.Process.IsInherited && f.baseline != nil { // the first pause that this trial sees is only a part of one
+			f.relays.polls.interval = max(f.relays.polls.interval, f.baseline.PollInterval)
+		}
 	case e.Clock != nil:
 		f.clock.observe(e.At, e.Clock)
 	case e.Probe != nil:

@@ -42,6 +42,15 @@ type runs struct {
 	wasIdle       bool // the last run found nothing
 }
 
+// PollIntervalOf returns the [history.Baseline.PollInterval] of a finished history.
+func PollIntervalOf(h []history.Event) time.Duration {
+	f := New(nil)
+	for i := range h {
+		f.Observe(&h[i])
+	}
+	return f.relays.polls.interval
+}
+
 func newPolls() polls {
 	return polls{byStatement: map[history.PollStatement]*runs{}, pauseByInstance: map[string]*pollPause{}}
 }

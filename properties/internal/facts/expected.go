@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
 )
 
 // ExpectedEvents computes how many events an order must have, for targets that publish several events per order.
@@ -152,6 +153,7 @@ func (f *Facts) Baseline() *history.Baseline {
 		Whole:       hasSeveralEvents && f.Commits.ContainAllOrderRows() && oneCommitPerOrder(f.History.Commits(), f.Trial.OrderTable, f.History.Publisher(), orders),
 		Apart:       len(events) > 1 && !slices.ContainsFunc(f.Log.Events(), func(e LoggedEvent) bool { return len(e.Orders) > 1 }),
 
+		PollInterval:  outlook.PollIntervalOf(f.History.Events),
 		PollsRarely:   f.Delays.hasAwaitedPoll(),
 		Subscriptions: history.CountSubscriptions(f.History.LatestReading(history.LedgerBroker).Broker),
 	}
