@@ -48,7 +48,11 @@ func (p *Past) Add(h []history.Event) {
 
 // mayHaveSent is true for any event once another route has sent one, because each route has its own way to read an id.
 func (p *Past) mayHaveSent(e routeEvent) bool {
-	return p.isSent[e] || slices.ContainsFunc(p.routes, func(other string) bool { return other != e.route })
+	return p.isSent[e] || p.hasOtherRouteThan(e.route)
+}
+
+func (p *Past) hasOtherRouteThan(name string) bool {
+	return slices.ContainsFunc(p.routes, func(other string) bool { return other != name })
 }
 
 // messagesIn returns the events with an id that the destinations had in the end.
@@ -66,6 +70,10 @@ func (p *Past) FindStray(h []history.Event, a *route.Attribution) Stray {
 	v := history.NewView(h)
 	if stray := findStrayOfRequest(v, a); stray != NotStrayed {
 		return stray
+	}
+	isUnreadable := func(m history.Message) bool { return m.EventID == "" && m.Order == "" }
+	if p.hasOtherRouteThan(v.Trial.Route) && slices.ContainsFunc(v.LatestReading(history.LedgerLog).Log, isUnreadable) {
+		return MetLeftover // this route's rules need not fit the event of another
 	}
 	var sums account
 	if a != nil {

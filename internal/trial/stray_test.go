@@ -2,6 +2,7 @@ package trial
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -107,6 +108,20 @@ func TestTheEventsOfAStandingTrialMustFollowFromItsCommits(t *testing.T) {
 			if got := past.FindStray(c.history(), attribution); got != c.want {
 				t.Errorf("%s, with %s: got %q, want %q", name, kind, got, c.want)
 			}
+		}
+	}
+}
+
+func TestAMessageThatNoRuleReadsMayBeLeftOverFromAnotherRoute(t *testing.T) {
+	whole := standingTrial{route: "POST /b", faultOn: "relay.0/postgres", hasOrder: true, hasRow: true, hasMark: true, eventIDs: []string{"b"}}
+	for earlierRoute, want := range map[string]Stray{"POST /a": MetLeftover, "POST /b": NotStrayed} {
+		var past Past
+		past.Add(standingTrial{route: earlierRoute, eventIDs: []string{"a"}}.history())
+		h := whole.history()
+		log := h[slices.IndexFunc(h, func(e history.Event) bool { return e.Ledger != nil && e.Ledger.Name == history.LedgerLog })].Ledger
+		log.Log = append(log.Log, history.Message{})
+		if got := past.FindStray(h, nil); got != want {
+			t.Errorf("after a trial of %s: got %q, want %q", earlierRoute, got, want)
 		}
 	}
 }
