@@ -8,7 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// A segment whose fault does not fire ends the chain. The later segments do not count as exercised.
+// A segment whose fault does not fire ends the trial. The later segments do not count as exercised.
 func TestAScenarioThatMissesAFaultIsUnknown(t *testing.T) {
 	s := borrowSession(t)
 	sc := parseScenario(t, oneOrder+`segments:
