@@ -16,7 +16,7 @@ import (
 )
 
 // One bug fails many cells at about the same time, and its proof takes far longer than a trial with short waits. So a worker that suspects
-// a bug waits for the one that is proving it already. Routes whose bugs have the same cause and the same lines share a proof too.
+// a bug waits for the one that is proving it already. Routes whose bugs have the same lines share a proof too.
 
 // proofsUnderWay is safe for concurrent use. The zero value is ready.
 type proofsUnderWay struct {
@@ -31,7 +31,7 @@ type proofsUnderWay struct {
 type proofUnderWay struct {
 	jobIndex int
 	suspects []triage.Suspect
-	// code names the causes and the lines of the suspects, once all have been found.
+	// code names the properties and the lines of the suspects, once all have been found.
 	code  string
 	ended chan struct{}
 }
@@ -86,12 +86,14 @@ func (p *proofsUnderWay) noteResult(jobIndex int, t triage.Trial) {
 	}
 }
 
-// covers reports whether a proof of the same code holds for the trial too. It does not if anything has looked at the trial's tables while
-// that proof waited, because a sweeper may repair one route and not the other.
+// covers reports whether a proof of the same code holds for the trial too. It does not if that proof has seen a statement on the trial's
+// tables for which the trial has not waited, because a slow sweeper may repair one route and not the other.
 func (p *proofsUnderWay) covers(code string, h []history.Event) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	reads, isProven := p.laterReadsByCode[code]
+	own := readsAfterFault(h)
+	reads = lists.Keep(reads, func(l label.Label) bool { return !slices.Contains(own, l) })
 	mayBeSwept := func(e history.Event) bool {
 		if e.Wire == nil || history.RoleOf(e.Wire.Link) != faults.App {
 			return false
@@ -184,7 +186,7 @@ func (w Worker) showSuspects(t triage.Trial, suspects []triage.Suspect) (code st
 			tell("the code that may violate " + subject + ": " + lines)
 		}
 		areAllFound = areAllFound && len(found) > 0
-		code += fmt.Sprintln(s.Property, s.Seen.Sighting.Cause)
+		code += fmt.Sprintln(s.Property)
 		for _, place := range found {
 			areAllFound, code = areAllFound && len(place.Lines) > 0, code+fmt.Sprintln(place.Lines)
 		}

@@ -76,4 +76,7 @@ func TestARouteWhoseTableIsSweptNeedsItsOwnProof(t *testing.T) {
 			t.Errorf("the proof covers the route that writes %s: %t", table, got)
 		}
 	}
+	if polled := append([]history.Event{exchange("app.0/postgres", "insert translations")}, proof.History...); !p.covers("jobs.py:7", polled) {
+		t.Error("a poll that has passed over the trial's own row keeps it from the proof")
+	}
 }

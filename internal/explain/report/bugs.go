@@ -124,7 +124,8 @@ func (f Finding) sharesRootWith(other Finding) bool {
 	case f.isInOtherRouteThan(other), f.hasOtherLinesThan(other), f.sighting().hitsOtherCodeThan(other.sighting().Sighting):
 		return false
 	case f.causeName() == "" || other.causeName() == "":
-		return f.symptom() == other.symptom() || f.isOtherViewOf(other)
+		isSameCode := f.Property.Name == other.Property.Name && f.isAtSameLinesAs(other)
+		return isSameCode || f.symptom() == other.symptom() || f.isOtherViewOf(other)
 	}
 	return f.sighting().sharesCauseWith(other.sighting())
 }

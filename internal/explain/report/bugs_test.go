@@ -59,6 +59,7 @@ func TestViolationsWithOneRootAreOneBug(t *testing.T) {
 			f.Places = []Place{{Lines: []SourceLine{{File: "tx.py", Number: 3}, {File: "shop.py", Number: line}}}}
 		}
 	}
+	inRoute := func(name string) func(*Finding) { return func(f *Finding) { f.Route = name } }
 	silence := func(link string) Finding { return lossBy("silence at "+link+` "x" #1 before`, "no-timeout") }
 	for name, c := range map[string]struct{ first, same, different Finding }{
 		"cause":               {lossBy(killOfApp, noRow), lossBy(cutOfApp, noRow), lossBy(killOfApp, marked)},
@@ -70,9 +71,13 @@ func TestViolationsWithOneRootAreOneBug(t *testing.T) {
 		"operation":           {lossBy(killOfApp, noRow), lossBy(killOfApp, noRow, ofO2), lossBy(killOfApp, noRow, ofPayment)},
 		"relay of operations": {lossBy(killOfApp, marked), lossBy(killOfApp, marked, ofPayment), lossBy(killOfApp, noRow, ofPayment)},
 		"lines":               {lossBy(killOfApp, noRow, calledFrom(7)), lossBy(cutOfApp, noRow, calledFrom(7)), lossBy(cutOfApp, noRow, calledFrom(9))},
-		"symptom":             {lossBy(killOfApp, ""), lossBy(cutOfApp, "", ofO2), lossBy(cutOfApp, "", asDuplicate)},
-		"one case":            {lossBy(killOfApp, noRow), lossBy(killOfApp, "", asDuplicate), lossBy(cutOfApp, "", asDuplicate)},
-		"known":               {lossBy(killOfApp, noRow, asKnown), lossBy(cutOfApp, noRow, asKnown), lossBy(cutOfApp, noRow)},
+		"lines of two routes": {
+			lossBy(cutOfApp, marked, inRoute("POST /a"), calledFrom(7)),
+			lossBy(cutOfApp, "", inRoute("POST /b"), calledFrom(7)), lossBy(cutOfApp, "", inRoute("POST /b"), calledFrom(9)),
+		},
+		"symptom":  {lossBy(killOfApp, ""), lossBy(cutOfApp, "", ofO2), lossBy(cutOfApp, "", asDuplicate)},
+		"one case": {lossBy(killOfApp, noRow), lossBy(killOfApp, "", asDuplicate), lossBy(cutOfApp, "", asDuplicate)},
+		"known":    {lossBy(killOfApp, noRow, asKnown), lossBy(cutOfApp, noRow, asKnown), lossBy(cutOfApp, noRow)},
 	} {
 		for i, second := range []Finding{c.same, c.different} {
 			for _, r := range []Result{resultWithFindings(c.first, second), resultWithFindings(second, c.first)} {

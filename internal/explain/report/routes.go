@@ -76,9 +76,14 @@ func IsPlainEarlyMark(v Violation) bool {
 
 // isInOtherRouteThan also knows code that serves several routes, by its lines.
 func (f Finding) isInOtherRouteThan(other Finding) bool {
+	return !f.isAtSameLinesAs(other) && f.sighting().isInOtherRouteThan(other.sighting().Sighting)
+}
+
+// isAtSameLinesAs is false if the two have different causes. One of them may have none, as when only one of two events is lost.
+func (f Finding) isAtSameLinesAs(other Finding) bool {
 	hasSameLines := f.hasSourceLines() && slices.EqualFunc(f.Places, other.Places, func(p, q Place) bool { return slices.Equal(p.Lines, q.Lines) })
-	isSameCode := hasSameLines && f.causeName() == other.causeName()
-	return !isSameCode && f.sighting().isInOtherRouteThan(other.sighting().Sighting)
+	lacksCause := f.causeName() == "" || other.causeName() == ""
+	return hasSameLines && (lacksCause || f.causeName() == other.causeName())
 }
 
 func isCauseInRelay(cause string) bool {
