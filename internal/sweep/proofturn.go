@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
@@ -31,7 +32,7 @@ type proofsUnderWay struct {
 type proofUnderWay struct {
 	jobIndex int
 	suspects []triage.Suspect
-	// code names the properties and the lines of the suspects, once all have been found.
+	// code names the victims of the faults and the lines of the suspects, once all have been found.
 	code  string
 	ended chan struct{}
 }
@@ -171,13 +172,13 @@ func awaitClose(ctx context.Context, closed <-chan struct{}) {
 }
 
 // showSuspects tells the user at once what has been seen, and then its lines. It returns their [proofUnderWay.code], or "".
-func (w Worker) showSuspects(t triage.Trial, suspects []triage.Suspect) (code string) {
+func (w Worker) showSuspects(t triage.Trial, suspects []triage.Suspect) string {
 	tell := func(text string) {
 		if w.proofs.isNews(text) {
 			w.run.progress.reportFinding(text)
 		}
 	}
-	areAllFound := true
+	areAllFound, code := true, describeVictims(t.Scenario)
 	for _, s := range suspects {
 		subject := strings.TrimSuffix(s.Property+" in "+t.Scenario.Route, " in ")
 		tell(fmt.Sprintf("suspect of %s, not proven yet: %s", subject, s.Violation.Summary))
@@ -195,4 +196,12 @@ func (w Worker) showSuspects(t triage.Trial, suspects []triage.Suspect) (code st
 		return ""
 	}
 	return code
+}
+
+// describeVictims tells a relay's bug from that of a consumer whose own event would have passed the same lines.
+func describeVictims(s scenario.Scenario) (text string) {
+	for _, f := range s.AllFaults() {
+		text += fmt.Sprintln(f.Target().Role)
+	}
+	return text
 }

@@ -80,3 +80,14 @@ func TestARouteWhoseTableIsSweptNeedsItsOwnProof(t *testing.T) {
 		t.Error("a poll that has passed over the trial's own row keeps it from the proof")
 	}
 }
+
+func TestOnlyFaultsOfOneRoleShareAProofByItsLines(t *testing.T) {
+	victimsOf := func(link string) string {
+		return describeVictims(parse(t, oneOrder+"faults: [{at: '"+link+` "publish" #1 before', do: cut}]`))
+	}
+	for link, isSame := range map[string]bool{"app.1/broker": true, "consumer.0/broker": false} {
+		if got := victimsOf(link) == victimsOf("app.0/broker"); got != isSame {
+			t.Errorf("a fault on %s has the victim of one on app.0/broker: %t", link, got)
+		}
+	}
+}
