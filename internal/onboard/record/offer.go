@@ -74,6 +74,7 @@ func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 		o.withDatabase(ctx, nil) // a request may still be reading
 		o.noteProcesses()
 	}()
+	waiting.Go(func() { o.supplyFurtherTopics(ctx) })
 	if err := o.startAll(ctx); err != nil {
 		return err
 	}

@@ -90,6 +90,7 @@ type offerEnd struct {
 	// a connection wait.
 	whyRestart, slowServer string
 	topics                 suppliedTopics
+	furtherTopics          []suppliedTopics
 }
 
 // New takes the service's port at once, if the folder names it. Call it after [service.Service.Propose], and close the result.
@@ -283,7 +284,7 @@ func (r *Recorder) revise(ctx context.Context, f *watch.Findings) (why string, e
 	if r.last.lacksSTARTTLS || !f.WasStopped && r.mayLackSTARTTLS(r.last.seen) {
 		reasons = append(reasons, r.OfferTLS("The service connected to a mail server that offered no TLS, and sent no mail."))
 	}
-	reasons = slices.Concat(reasons, r.FitFurtherTopics(f), r.supplyReceivers(f.Attempts))
+	reasons = slices.Concat(reasons, r.FitFurtherTopics(f.FurtherUses), r.supplyReceivers(f.Attempts))
 	switch {
 	case r.ShouldRestart(f.Attempts, f.Destinations), f.OtherPort != 0:
 		why, err = r.Revise(ctx, f)

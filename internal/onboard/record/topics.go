@@ -5,12 +5,15 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -90,15 +93,46 @@ func (o *offer) addTopics(ctx context.Context, uses brokerkey.Uses) bool {
 		return false
 	}
 	why := r.AddTopics(uses)
-	if why == "" {
+	if why == "" || !o.createDraftedTopics(ctx, why) {
 		return false
 	}
+	r.last.topics = suppliedTopics{o.Live.Elapsed(), why, uses}
+	return true
+}
+
+// supplyFurtherTopics serves the brokers after the first until the context ends. No consumer reads from those, so it waits for a
+// refused publish, and restarts nothing.
+func (o *offer) supplyFurtherTopics(ctx context.Context) {
+	for wait.Sleep(ctx, watch.PollInterval) == nil {
+		for name, uses := range o.FurtherUses() {
+			if len(uses.RefusedTopics()) > 0 {
+				o.addFurtherTopics(ctx, name, uses)
+			}
+		}
+	}
+}
+
+func (o *offer) addFurtherTopics(ctx context.Context, name string, uses brokerkey.Uses) {
+	r := o.recorder
+	r.drafting.Lock()
+	defer r.drafting.Unlock()
+	if o.isSupplyOver || r.last.whyRestart != "" {
+		return
+	}
+	why := strings.Join(r.FitFurtherTopics(map[string]brokerkey.Uses{name: uses}), " ")
+	if why != "" && o.createDraftedTopics(ctx, why) {
+		r.last.furtherTopics = append(r.last.furtherTopics, suppliedTopics{o.Live.Elapsed(), why, uses})
+	}
+}
+
+// createDraftedTopics reports whether it could, and otherwise asks for another start. It needs [Recorder.drafting].
+func (o *offer) createDraftedTopics(ctx context.Context, why string) bool {
+	r := o.recorder
 	if next, err := r.Target(); err != nil || o.Live.AddServers(ctx, r.asRecorded(next)) != nil {
 		r.last.whyRestart = why
 		return false
 	}
 	r.tell(service.LabelSupplied, "%s", why)
-	r.last.topics = suppliedTopics{o.Live.Elapsed(), why, uses}
 	r.wasDisturbed.CompareAndSwap(false, o.isOpen.Load())
 	return true
 }
@@ -119,11 +153,16 @@ func (o *offer) askForRestart(why string) {
 // checkRefusedWereSent asks for another start unless each message that has lacked its topic was sent again. What would have followed
 // from it may need a further server.
 func (o *offer) checkRefusedWereSent() {
-	topics := o.suppliedTopics()
-	refused := topics.uses.RefusedTopics()
-	sent := lists.Keep(o.recorder.last.observed.Sent(), func(m route.Message) bool { return slices.Contains(refused, m.Topic) })
-	later := lists.Keep(sent, func(m route.Message) bool { return m.At >= topics.at })
-	if !(route.Activity{Sent: later}).HasSentAllOf(route.Activity{Sent: sent}) {
-		o.askForRestart(topics.why + " The message was not sent again.")
+	r := o.recorder
+	r.drafting.Lock()
+	supplied := append([]suppliedTopics{r.last.topics}, r.last.furtherTopics...)
+	r.drafting.Unlock()
+	for _, topics := range supplied {
+		refused := topics.uses.RefusedTopics()
+		sent := lists.Keep(r.last.observed.Sent(), func(m route.Message) bool { return slices.Contains(refused, m.Topic) })
+		later := lists.Keep(sent, func(m route.Message) bool { return m.At >= topics.at })
+		if !(route.Activity{Sent: later}).HasSentAllOf(route.Activity{Sent: sent}) {
+			o.askForRestart(topics.why + " The message was not sent again.")
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
@@ -65,7 +66,7 @@ func (sup *Supplier) adaptDestinations(f *watch.Findings) (why string) {
 			reasons = append(reasons, sup.addDestination(a))
 		}
 	}
-	if reasons = append(reasons, sup.FitFurtherTopics(f)...); len(reasons) > 0 {
+	if reasons = append(reasons, sup.FitFurtherTopics(f.FurtherUses)...); len(reasons) > 0 {
 		return strings.Join(reasons, " ")
 	}
 	if addr := sup.destinationThatMayNeedTLS(f); addr != "" {
@@ -135,11 +136,11 @@ func (sup *Supplier) PutDestination(a isolate.Attempt) draft.Key {
 }
 
 // FitFurtherTopics gives each destination the topics that were used there, and returns what the servers have refused.
-func (sup *Supplier) FitFurtherTopics(f *watch.Findings) (refusals []string) {
+func (sup *Supplier) FitFurtherTopics(usesByName map[string]brokerkey.Uses) (refusals []string) {
 	m := &sup.Draft.Manifest
-	for _, name := range slices.Sorted(maps.Keys(f.FurtherUses)) {
+	for _, name := range slices.Sorted(maps.Keys(usesByName)) {
 		d := m.Destinations[name]
-		proposal := f.FurtherUses[name].Uses().Fit(d.Broker)
+		proposal := usesByName[name].Fit(d.Broker)
 		for _, r := range proposal.Reasons {
 			if d.Broker = proposal.Broker; r.IsRefusal {
 				refusals = append(refusals, fmt.Sprintf("At %s, %s.", d.Address, r.What))

@@ -79,7 +79,7 @@ type Findings struct {
 	Destinations brokerkey.Uses
 	// Further has the keys of each destination after the first, and furtherUses the topics that were used there.
 	Further     map[string]infer.Destination
-	FurtherUses map[string]*brokerkey.Collector
+	FurtherUses map[string]brokerkey.Uses
 	// LikelyTopics do not exist, and the publisher may have missed one of them in the broker's list.
 	LikelyTopics []string
 	// ListeningPorts are the ports of an isolated app.

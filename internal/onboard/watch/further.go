@@ -34,6 +34,17 @@ func (t *furtherTraffic) observe(name string, o wire.Observation, limitForEach i
 	}
 }
 
+// FurtherUses is like [Watcher.Uses] for each destination after the first.
+func (w *Watcher) FurtherUses() map[string]brokerkey.Uses {
+	usesByName := map[string]brokerkey.Uses{}
+	w.traffic.withLock(func() {
+		for name, c := range w.traffic.further.usesByName {
+			usesByName[name] = c.Uses()
+		}
+	})
+	return usesByName
+}
+
 // furtherMessages leaves out what an app sends beside its relay, because that does not come from the outbox.
 func (w *Watcher) furtherMessages() (list []infer.FurtherMessage) {
 	w.traffic.withLock(func() { list = slices.Clone(w.traffic.further.messagesByRole[w.Live.Publisher]) })

@@ -128,7 +128,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 		w.Found.MayManageTables, w.Found.callsInRequest = w.traffic.mayManageTables.Load(), w.callsInRequest()
 		w.Found.HasRelayFinished = hasRelayFinished(out.History)
 		w.Found.TLSSigns = diagnosis.FindTLSSigns(out.History)
-		w.Found.FurtherUses, w.Found.HasFurtherMessage = w.traffic.further.usesByName, w.traffic.further.hasMessage
+		w.Found.FurtherUses, w.Found.HasFurtherMessage = w.FurtherUses(), w.traffic.further.hasMessage
 	}
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
 		w.Found.Failure, w.Found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.Found.Attempts, targetErr.Attempts...)

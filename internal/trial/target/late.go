@@ -51,7 +51,7 @@ func (late *lateServers) release(ctx context.Context) (err error) {
 	return err
 }
 
-// LateDestinations returns those of [Launcher.AddServers]. One of them may have replaced the broker.
+// LateDestinations returns those of [Launcher.AddServers]. Each replaces any earlier one of its name, also the broker.
 func (g *Group) LateDestinations() (list []*Destination) {
 	g.late.withLock(func() { list = g.late.destinations })
 	return list
@@ -112,8 +112,14 @@ func (l *Launcher) addServers(ctx context.Context, g *Group, next targets.Target
 	if err := l.fitBroker(ctx, g, next, onBroker); err != nil {
 		return err
 	}
-	for _, name := range namesBeyond(next.Destinations, last.Destinations) {
-		if err := l.addLateDestination(ctx, g, next, name); err != nil {
+	for _, name := range manifest.DestinationNames(next.Manifest) {
+		var err error
+		if old, isOld := last.Destinations[name]; !isOld {
+			err = l.addLateDestination(ctx, g, next, name)
+		} else if !reflect.DeepEqual(old.Broker, next.Destinations[name].Broker) {
+			err = l.extendDestination(ctx, g, next, name)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -173,7 +179,7 @@ func (l *Launcher) fitBroker(ctx context.Context, g *Group, next targets.Target,
 		return err
 	}
 	if isSameKind {
-		err = g.late.extend(ctx, d)
+		err = g.late.extend(ctx, last, d)
 	} else if d.alone.Stack.Broker, err = l.Stack.StartNextBroker(ctx, brokers.Kind(next.Broker.Kind)); err == nil {
 		err = g.late.keep(g.ctx, d)
 	}
@@ -196,9 +202,9 @@ func (d *Destination) layoutOnServer() broker.Layout {
 	return layout
 }
 
-// extend gives the destination the successor of the broker's stream.
-func (late *lateServers) extend(ctx context.Context, d *Destination) (err error) {
-	last, canExtend := late.broker.Stream.(broker.Extender)
+// extend gives the destination the successor of the old one's stream.
+func (late *lateServers) extend(ctx context.Context, old, d *Destination) (err error) {
+	last, canExtend := old.Stream.(broker.Extender)
 	if !canExtend {
 		return ErrNeedsRestart
 	}
@@ -248,6 +254,20 @@ func (l *Launcher) addLateDestination(ctx context.Context, g *Group, next target
 		in.isolation.namespace.ChangeRoutes(func(r *isolate.Routes) { r.Destinations = in.isolation.destinations })
 	}
 	return nil
+}
+
+// extendDestination gives a further broker the topics that it lacks.
+func (l *Launcher) extendDestination(ctx context.Context, g *Group, next targets.Target, name string) error {
+	d, err := l.startDestination(ctx, next, name)
+	if err != nil {
+		return err
+	}
+	for _, old := range slices.Backward(slices.Concat(l.Destinations, g.LateDestinations())) {
+		if old.Server == d.Server && old.Kind() == d.Kind() {
+			return g.late.extend(ctx, old, d)
+		}
+	}
+	return ErrNeedsRestart
 }
 
 func (l *Launcher) addLateService(g *Group, next targets.Target, name string) error {

@@ -210,7 +210,7 @@ func (l *Launcher) takeLateDestinations(ctx context.Context, g *Group, first bro
 	}
 	for _, d := range g.LateDestinations() {
 		if d.Server != faults.Broker {
-			further = append(further, d)
+			further = append(slices.DeleteFunc(further, func(old *Destination) bool { return old.Server == d.Server }), d)
 		} else if d.alone.Stack.Broker != present {
 			err = errors.Join(err, d.Stream.Drop(ctx))
 		}

@@ -52,6 +52,7 @@ func TestSQS(t *testing.T) {
 	t.Run("receipts after a forced redelivery", func(t *testing.T) { testReceiptsAfterForcedRedelivery(t, s) })
 	t.Run("query", func(t *testing.T) { testQuery(t, s) })
 	t.Run("queues", func(t *testing.T) { testQueues(t, s) })
+	t.Run("extended", func(t *testing.T) { testExtend(t, s) })
 	t.Run("made again", func(t *testing.T) { testMadeAgain(t, s) })
 	t.Run("dead letters", func(t *testing.T) { testDeadLetters(t, s) })
 	t.Run("consumers", func(t *testing.T) { testConsumers(t, s) })

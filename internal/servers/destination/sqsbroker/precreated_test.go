@@ -8,6 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 )
 
 // A target that makes its queue itself gets it as it wants it, though one is there.
@@ -49,5 +50,28 @@ func testMadeAgain(t *testing.T, s *SQS) {
 	// It is the target's now: another that wants it otherwise is refused, as by SQS.
 	if _, err := c.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("orders"), Attributes: map[string]string{"VisibilityTimeout": "7"}}); err == nil {
 		t.Error("a queue is made again with other attributes")
+	}
+}
+
+func testExtend(t *testing.T, s *SQS) {
+	first := freshStream(t, s, "placed")
+	c := connect(t, first.Address(""))
+	publish(t, c, urlOf(t, c, "placed"), "before")
+	next, err := first.Extend(t.Context(), broker.Layout{Topics: []string{"placed", "paid"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	publish(t, c, urlOf(t, c, "paid"), "after")
+	if log, err := next.Log(t.Context(), 1); err != nil || len(log.Messages) != 1 || log.Messages[0].Topic != "paid" {
+		t.Errorf("the new stream's log is %+v, %v", log, err)
+	}
+	if kept := take(t, c, urlOf(t, c, "placed"), 1); *kept[0].Body != "before" {
+		t.Errorf("the old queue holds %q", *kept[0].Body)
+	}
+	if err := first.Drop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if left, err := s.client.listQueueURLs(t.Context()); err != nil || left["placed"]+left["paid"] != "" {
+		t.Errorf("after the drop of the old stream, the emulator has %v, %v", left, err)
 	}
 }

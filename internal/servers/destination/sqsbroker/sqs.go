@@ -36,6 +36,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/internal/wire/sqswire"
 )
@@ -111,16 +112,16 @@ func (s *SQS) registerStream(stream *Stream, created map[string]*precreatedQueue
 	defer s.mu.Unlock()
 	maps.Copy(s.precreatedQueueByName, created)
 	s.streams = append(s.streams, stream)
-	s.gateway.forgetQueues(stream.Matches) // earlier queues may have had the same names
 	for name := range created {
 		s.gateway.deduplicationScopes.setQueueScope(name, stream.deduplicationScope)
 	}
 }
 
-func (s *SQS) isRegistered(stream *Stream) bool {
+// versionsOf returns the stream with those that [Stream.Extend] has made of it, unless they have been dropped.
+func (s *SQS) versionsOf(stream *Stream) []*Stream {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Contains(s.streams, stream)
+	return lists.Keep(s.streams, func(other *Stream) bool { return other.first() == stream.first() })
 }
 
 func (s *SQS) unregisterStream(stream *Stream) {

@@ -3,6 +3,7 @@ package sqsbroker
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -29,6 +30,8 @@ type Stream struct {
 	cancelCleanup       func()
 	ledger              ledger
 	queueStateCache     queueStateCache
+	// origin is the stream of which this one is an extension, or else nil.
+	origin *Stream
 }
 
 // NewStream creates the layout's queues, or one queue with a generated name. On a managed emulator it first
@@ -65,8 +68,14 @@ func (s *Stream) create(ctx context.Context) error {
 			}
 		}
 	}
+	s.broker.gateway.forgetQueues(s.Matches) // earlier queues may have had the same names
+	return s.createQueues(ctx, s.Literals())
+}
+
+// createQueues also registers the stream.
+func (s *Stream) createQueues(ctx context.Context, names []string) error {
 	created := map[string]*precreatedQueue{}
-	for _, name := range s.Literals() {
+	for _, name := range names {
 		address, err := s.broker.client.createQueue(ctx, name)
 		if err != nil {
 			return err
@@ -76,6 +85,27 @@ func (s *Stream) create(ctx context.Context) error {
 	s.broker.registerStream(s, created)
 	return nil
 }
+
+// Extend implements [broker.Extender]. The new stream's log begins empty.
+func (s *Stream) Extend(ctx context.Context, l broker.Layout) (broker.Stream, error) {
+	if !s.broker.IsManaged() || len(l.Topics) == 0 {
+		return nil, errors.New("only an emulator that the harness has started can get further queues")
+	}
+	next := &Stream{
+		broker: s.broker, Names: l.Topics, hasQueuesFromLayout: true, deduplicationScope: l.DeduplicationScope,
+		cancelCleanup: func() {}, origin: s.first(),
+	}
+	existing, err := s.broker.client.listQueueURLs(ctx)
+	if err == nil {
+		err = next.createQueues(ctx, slices.DeleteFunc(next.Literals(), func(name string) bool { return existing[name] != "" }))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("make the queues %s: %w", strings.Join(next.Names, ", "), err)
+	}
+	return next, nil
+}
+
+func (s *Stream) first() *Stream { return cmp.Or(s.origin, s) }
 
 // includesQueue reports whether a queue is part of the stream.
 func (s *Stream) includesQueue(queue string) bool {
@@ -119,14 +149,13 @@ func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 
 // Drop deletes the stream's queues. A second call does nothing.
 func (s *Stream) Drop(ctx context.Context) error {
-	if !s.broker.isRegistered(s) {
-		return nil
+	for _, version := range s.broker.versionsOf(s) {
+		if err := s.broker.client.deleteMatchingQueues(ctx, version.includesQueue); err != nil {
+			return fmt.Errorf("drop the queues of %s: %w", version.Name(), err)
+		}
+		s.broker.unregisterStream(version)
+		version.cancelCleanup()
 	}
-	if err := s.broker.client.deleteMatchingQueues(ctx, s.includesQueue); err != nil {
-		return fmt.Errorf("drop the queues of %s: %w", s.Name(), err)
-	}
-	s.broker.unregisterStream(s)
-	s.cancelCleanup()
 	return nil
 }
 
