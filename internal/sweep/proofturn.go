@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
@@ -91,8 +90,10 @@ func (p *proofsUnderWay) noteResult(jobIndex int, t triage.Trial) {
 // tables for which the trial has not waited, because a slow sweeper may repair one route and not the other.
 func (p *proofsUnderWay) covers(code string, h []history.Event) bool {
 	p.mu.Lock()
-	defer p.mu.Unlock()
 	reads, isProven := p.laterReadsByCode[code]
+	if p.mu.Unlock(); !isProven {
+		return false
+	}
 	own := readsAfterFault(h)
 	reads = lists.Keep(reads, func(l label.Label) bool { return !slices.Contains(own, l) })
 	mayBeSwept := func(e history.Event) bool {
@@ -102,7 +103,7 @@ func (p *proofsUnderWay) covers(code string, h []history.Event) bool {
 		table := label.Of(e.Wire.Label).OnlyWrittenTable()
 		return table != "" && slices.ContainsFunc(reads, func(l label.Label) bool { return l.NamesTable(table) })
 	}
-	return isProven && !slices.ContainsFunc(h, mayBeSwept)
+	return !slices.ContainsFunc(h, mayBeSwept)
 }
 
 // readsAfterFault includes the updates, with which a sweeper may claim its rows.
@@ -178,7 +179,8 @@ func (w Worker) showSuspects(t triage.Trial, suspects []triage.Suspect) string {
 			w.run.progress.reportFinding(text)
 		}
 	}
-	areAllFound, code := true, describeVictims(t.Scenario)
+	// The roles tell a relay's bug from that of a consumer whose own event would have passed the same lines.
+	areAllFound, code := true, fmt.Sprintln(triage.FaultedRoles(t.Scenario))
 	for _, s := range suspects {
 		subject := strings.TrimSuffix(s.Property+" in "+t.Scenario.Route, " in ")
 		tell(fmt.Sprintf("suspect of %s, not proven yet: %s", subject, s.Violation.Summary))
@@ -196,12 +198,4 @@ func (w Worker) showSuspects(t triage.Trial, suspects []triage.Suspect) string {
 		return ""
 	}
 	return code
-}
-
-// describeVictims tells a relay's bug from that of a consumer whose own event would have passed the same lines.
-func describeVictims(s scenario.Scenario) (text string) {
-	for _, f := range s.AllFaults() {
-		text += fmt.Sprintln(f.Target().Role)
-	}
-	return text
 }

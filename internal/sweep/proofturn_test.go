@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
@@ -83,7 +84,7 @@ func TestARouteWhoseTableIsSweptNeedsItsOwnProof(t *testing.T) {
 
 func TestOnlyFaultsOfOneRoleShareAProofByItsLines(t *testing.T) {
 	victimsOf := func(link string) string {
-		return describeVictims(parse(t, oneOrder+"faults: [{at: '"+link+` "publish" #1 before', do: cut}]`))
+		return fmt.Sprint(triage.FaultedRoles(parse(t, oneOrder+"faults: [{at: '"+link+` "publish" #1 before', do: cut}]`)))
 	}
 	for link, isSame := range map[string]bool{"app.1/broker": true, "consumer.0/broker": false} {
 		if got := victimsOf(link) == victimsOf("app.0/broker"); got != isSame {

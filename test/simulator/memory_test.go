@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
-
-	"github.com/outboxtest/outboxtest/faults"
 )
 
 // Memory is what the processes remember beside their rows. It is no bug, and makes a difference only when rows are put back under them.
@@ -41,13 +39,13 @@ const (
 	CursorOnCount Cursor = "count" // a number that is kept in a table, and so comes again
 )
 
-// drawMemory leaves out what would repair a bug of the relay.
+// drawMemory may repair a bug of the relay with a retry. A retry that an earlier trial has left must not.
 func drawMemory(t *rapid.T, bug Bug) Memory {
 	m := Memory{
 		AppCache: drawOne(t, "app's cache", NoCache, SkipsPreparations, SkipsOutputs, AnswersFromCache, RefusesRepeat),
 		Cursor:   drawOne(t, "cursor", NoCursor, CursorOnID, CursorOnCount), HasConsumerCache: drawChance(t, "consumer's cache", 2),
 	}
-	if bug.symptom().role != faults.Relay && drawChance(t, "retries in memory", 1) {
+	if drawChance(t, "retries in memory", 1) {
 		m.RetryDelay = drawDuration(t, "retry delay", 50*time.Millisecond, 10*time.Minute)
 	}
 	if bug == ResendsWithNewIDs {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/properties"
@@ -24,5 +25,16 @@ func TestMergeTellsTheBestReproducedFirst(t *testing.T) {
 	}
 	if got != "dcab" {
 		t.Errorf("told in the order %s, want dcab", got)
+	}
+}
+
+func TestASharedProofIsNotCalledAReplay(t *testing.T) {
+	v := Violation{Reproduced: Reproduced{Failed: 1, Runs: 1}, SharesProof: true}
+	if got := replayCountsText(v); !strings.HasPrefix(got, "not replayed") {
+		t.Errorf("with the proof of another route: %q", got)
+	}
+	v.SharesProof = false
+	if got := replayCountsText(v); got != "reproduced in 1 of 1 replay" {
+		t.Errorf("with a replay of its own: %q", got)
 	}
 }

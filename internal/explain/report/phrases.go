@@ -156,6 +156,8 @@ func replayCountsText(v Violation) string {
 	text := fmt.Sprintf("reproduced in %d of %s", v.Reproduced.Failed, countWithNoun(v.Reproduced.Runs, "replay"))
 	if v.Reproduced.Runs == 0 {
 		text = "not replayed yet"
+	} else if v.SharesProof && v.Reproduced.Runs == 1 {
+		text = "not replayed, because another route has proven it at the same lines"
 	} else if v.Reproduced.Failed == 0 {
 		text += ": the ledgers prove the violation, but it is intermittent"
 	}

@@ -223,7 +223,9 @@ type Violation struct {
 	Unkept     string     `json:"unkept,omitempty"`
 	Command    string     `json:"command,omitempty"`
 	Reproduced Reproduced `json:"reproduced"`
-	Evidence   []string   `json:"evidence,omitempty"`
+	// SharesProof means that the first of these replays was that of another route, which fails at the same lines.
+	SharesProof bool     `json:"shares_proof,omitempty"`
+	Evidence    []string `json:"evidence,omitempty"`
 	// Shrunk describes the search for a smaller scenario. It is nil if there was no search, or if a complete
 	// search changed nothing.
 	Shrunk *Shrunk `json:"shrunk,omitempty"`

@@ -135,6 +135,7 @@ func (f *Fold) Observe(e *history.Event) {
 		}
 		if e.Trial.Baseline != nil {
 			f.consumers.applyDelay, f.baseline = e.Trial.Baseline.Later, e.Trial.Baseline
+			f.relays.usualPollInterval = f.baseline.PollInterval
 		}
 	case e.Kind == history.KindSegment:
 		f.segmentAt = e.At
@@ -147,9 +148,6 @@ func (f *Fold) Observe(e *history.Event) {
 		fallthrough
 	case e.Process != nil:
 		f.disturbedInRealTime = f.clock.realTime(e.At)
-		if e.Process != nil && e.Process.IsInherited && f.baseline != nil { // the first pause that this trial sees is only a part of one
-			f.relays.polls.interval = max(f.relays.polls.interval, f.baseline.PollInterval)
-		}
 	case e.Clock != nil:
 		f.clock.observe(e.At, e.Clock)
 	case e.Probe != nil:

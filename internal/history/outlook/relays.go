@@ -11,9 +11,11 @@ import (
 
 // relays tracks what the instances that publish events have done. An app that contains the relay counts as a relay.
 type relays struct {
-	byInstance map[string]*relay
-	polls      polls
-	duplicates duplicates
+	// usualPollInterval is that of the baseline.
+	usualPollInterval time.Duration
+	byInstance        map[string]*relay
+	polls             polls
+	duplicates        duplicates
 	// openRequestsByConn holds the exchanges that have no reply yet.
 	openRequestsByConn map[int]*openRequests
 
@@ -100,6 +102,9 @@ func (r *relays) observeProcess(at time.Duration, p *history.Process) {
 		r.duplicates.observeRestart(p.Instance)
 	case p.What == history.ProcessStarted:
 		in.hasStarted = true
+		if p.IsInherited { // the first pause that this trial sees is only a part of one
+			r.polls.interval = max(r.polls.interval, r.usualPollInterval)
+		}
 	case p.Ended():
 		for conn, open := range r.openRequestsByConn {
 			if history.InstanceOf(open.link) == p.Instance {

@@ -27,7 +27,7 @@ const (
 // addFinding adds a finding, and saves the scenario, the history and the logs of its trial. If a file cannot be
 // written, the finding is still added and mentions the error. A full disk must not hide a violation.
 func (tr *Triager) addFinding(t Trial, p properties.Result, violation explainedViolation, record *report.Violation) *finding {
-	x := &finding{property: t.reportedName(p), judgedProperty: p.Property, faultSignature: t.signature(), faultedRoles: faultedRoles(t.Scenario), isFromRandomScenario: t.IsRandom, followsHazard: t.FollowsHazard, reportEntry: record}
+	x := &finding{property: t.reportedName(p), judgedProperty: p.Property, faultSignature: t.signature(), faultedRoles: FaultedRoles(t.Scenario), isFromRandomScenario: t.IsRandom, followsHazard: t.FollowsHazard, reportEntry: record}
 	tr.updateReportEntry(x, t, violation, tr.saveFiles(x, t, violation))
 	tr.Findings.withLock(func() { tr.Findings.allFindings = append(tr.Findings.allFindings, x) })
 	return x

@@ -52,7 +52,10 @@ func (tr *Triager) deadlineWithinShare(deadline time.Time) time.Time {
 func (tr *Triager) replayForQuickRun(ctx context.Context, x *finding, t Trial) (Trial, error) {
 	f := tr.Findings
 	if t.IsProvenByItsLines || slices.Contains(t.Replays.Properties, x.judgedProperty) {
-		f.withLock(func() { x.reportEntry.Reproduced, x.replayTime = report.Reproduced{Failed: 1, Runs: 1}, t.Replays.Took })
+		f.withLock(func() {
+			x.reportEntry.Reproduced, x.replayTime = report.Reproduced{Failed: 1, Runs: 1}, t.Replays.Took
+			x.reportEntry.SharesProof = t.IsProvenByItsLines
+		})
 		return t, nil
 	}
 	if small, failed, err := tr.replayOneOrder(ctx, x, t); failed || err != nil {

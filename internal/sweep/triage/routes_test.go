@@ -26,7 +26,7 @@ func TestEachRouteGetsItsOwnFinding(t *testing.T) {
 			}
 			if entry != nil {
 				entry.Sighting, entry.Reproduced = seen.Sighting, report.Reproduced{Failed: 1, Runs: 1}
-				f.allFindings = append(f.allFindings, &finding{property: properties.NoLostEvent, faultedRoles: faultedRoles(failed.Scenario), isReplayDone: true, isShrinkingDone: true, reportEntry: entry})
+				f.allFindings = append(f.allFindings, &finding{property: properties.NoLostEvent, faultedRoles: FaultedRoles(failed.Scenario), isReplayDone: true, isShrinkingDone: true, reportEntry: entry})
 			}
 		}
 	}

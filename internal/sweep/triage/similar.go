@@ -136,7 +136,7 @@ func (f *Findings) isWellKnown(property string, s scenario.Scenario, random bool
 // violations of the property in its route. Violations from cells and violations from random scenarios are counted separately.
 // Once the answer is true, it stays true. The caller holds the lock.
 func (f *Findings) hasEnoughFindings(property string, s scenario.Scenario, random bool) bool {
-	return slices.ContainsFunc(faultedRoles(s), func(role faults.Role) bool {
+	return slices.ContainsFunc(FaultedRoles(s), func(role faults.Role) bool {
 		n := 0
 		for _, x := range f.findingsOf(property, s.Route) {
 			if isReliable := x.isShrinkingDone && x.failedInEveryReplay(); isReliable && x.isFromRandomScenario == random && slices.Contains(x.faultedRoles, role) {
@@ -159,8 +159,8 @@ func (f *Findings) hasUntriagedViolation(property, pointKind string) bool {
 	return slices.ContainsFunc(f.untriagedByProperty[property], func(u untriagedViolation) bool { return u.faultSignature == pointKind })
 }
 
-// faultedRoles returns the roles that a scenario's faults hit.
-func faultedRoles(s scenario.Scenario) (roles []faults.Role) {
+// FaultedRoles returns the roles that a scenario's faults hit.
+func FaultedRoles(s scenario.Scenario) (roles []faults.Role) {
 	for _, f := range s.AllFaults() {
 		if traits := f.Do.Traits(); !traits.OnlyReorders && traits.ActsOn != faults.AServer {
 			roles = append(roles, faults.Role(f.Target().Role))

@@ -18,7 +18,7 @@ func TestTheSixthSimilarViolationIsNotTriaged(t *testing.T) {
 			t.Fatalf("%d violations are enough", len(f.allFindings))
 		}
 		f.allFindings = append(f.allFindings, &finding{
-			property: property, faultedRoles: faultedRoles(commit.Scenario), isReplayDone: true, isShrinkingDone: true,
+			property: property, faultedRoles: FaultedRoles(commit.Scenario), isReplayDone: true, isShrinkingDone: true,
 			reportEntry: &report.Violation{Reproduced: report.Reproduced{Failed: 3, Runs: 3}},
 		})
 	}
