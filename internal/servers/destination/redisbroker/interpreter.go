@@ -21,10 +21,13 @@ func (i interpreter) Intent(database int, commands []rediswire.Command) rediswir
 	if len(i.queues.jobQueues) > 0 && len(i.queues.readAll(commands).departures) > 0 {
 		_ = i.catchUp() // the job may just have been put into another key; the next reading of the log reports an error
 	}
+	expanded := make([][]rediswire.Command, len(commands))
+	for index, command := range commands { // this may show a new job queue, whose keys the reading must know
+		expanded[index] = i.expand(database, command)
+	}
 	r := i.queues.newReading()
-	for index, command := range commands {
-		r.commandIndex = index
-		for _, plain := range i.expand(database, command) {
+	for r.commandIndex = range commands {
+		for _, plain := range expanded[r.commandIndex] {
 			r.read(plain)
 			i.queues.leases.observe(plain, i.Options.BrokerClock.Now())
 		}

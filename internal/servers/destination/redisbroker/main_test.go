@@ -102,6 +102,11 @@ func testScripts() map[string]string {
 			return id`,
 		"take.lua": `local id = redis.call('RPOPLPUSH', 'app:q:wait', 'app:q:active')
 			if id then return {redis.call('HGETALL', 'app:q:' .. id), id} end`,
+		"rank.lua": `redis.call('HSET', 'app:q:1', 'data', 'a', 'attempts', 2); redis.call('ZADD', 'app:q:prioritized', 1, '1')`,
+		"best.lua": `local id = redis.call('ZPOPMIN', 'app:q:prioritized')[1]
+			redis.call('LPUSH', 'app:q:active', id)
+			redis.call('XADD', 'app:q:events', '*', 'event', 'active')
+			return {redis.call('HGETALL', 'app:q:' .. id), id}`,
 		"move.lua": `if redis.call('LREM', 'app:q:active', 1, ARGV[1]) == 1 then redis.call('ZADD', KEYS[1], 1, ARGV[1]) end`,
 		"poll.lua": `redis.call('ZADD', 'd:__heartbeats__', 1, 'w')
 			if ARGV[7] == '1' then redis.call('DEL', 'd:mine'); redis.call('RPUSH', 'd:q', 'j') end`,

@@ -37,6 +37,7 @@ func queueCases() []queueCase {
 			`publish a, publish {"order":"b"}, deliver a, deliver {"order":"b"}, ack a`, `s a, t {"order":"b"}`, "g 0+1, h 1+0"},
 		{"a script runs once", "", "SCRIPT LOAD both.lua;EVALSHA sha:both.lua 0", "publish a, publish b", "q a, news b", "news 0+0, q 1+0"},
 		{"a held job", "", heldJob, "publish a, publish b, deliver a", twoJobs, "app:q 1+1"},
+		{"the first job of a queue, with a priority", "", "EVAL rank.lua 0;EVAL best.lua 0", "publish a, deliver a", "app:q a", "app:q 0+1"},
 		{"a completed job", "app:q", heldJob + ";EVAL move.lua 1 app:q:completed 1", "publish a, publish b, deliver a, ack a", twoJobs, "app:q 1+0"},
 		{"a delayed job", "", heldJob + ";EVAL move.lua 1 app:q:delayed 1", "publish a, publish b, deliver a, nack a", twoJobs, "app:q 2+0"},
 		{"a failed job", "", heldJob + ";EVAL move.lua 1 app:q:failed 1", "publish a, publish b, deliver a, reject a", twoJobs, "app:q 1+0, a in app:q:failed"},
