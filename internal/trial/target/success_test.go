@@ -17,6 +17,9 @@ func TestTheBodyDecidesWhetherARequestHasWorked(t *testing.T) {
 		want          properties.Outcome
 	}{
 		{"", graphQLErrors, properties.Failed},
+		{"", `{"jsonrpc":"2.0","id":1,"error":{"code":-32603}}`, properties.Failed},
+		{"", `{"jsonrpc":"2.0","id":1,"result":{"order":7},"error":null}`, properties.OK},
+		{"", `{"id":1,"error":"no mail was sent"}`, properties.OK},
 		{"status", graphQLErrors, properties.OK},
 		{"", `{"data":{"id":1},"errors":[]}`, properties.OK},
 		{"", `{"id":1,"errors":[{"message":"no mail was sent"}]}`, properties.OK},
