@@ -186,6 +186,12 @@ func (c *initCommand) printRoutes(found sweep.Routes) {
 	for _, note := range found.Notes {
 		c.linePrinter.printLabeledLine("note", "%s", note)
 	}
+	if len(found.Judged) == 0 { // the caller says what is missing
+		return
+	}
+	for _, doubt := range found.Doubts {
+		c.linePrinter.printLabeledLine("no pass", "%s", doubt)
+	}
 }
 
 // findUpdatesOfRoutes adds the new routes and outputs. What a route has lost stays, because that may be a bug.
@@ -204,7 +210,7 @@ func routesAsLists(entries map[string]manifest.Route) map[string]map[string]any 
 	all := map[string]map[string]any{}
 	for name, entry := range entries {
 		all[name] = map[string]any{}
-		for key, list := range map[string][]string{"decides": entry.Decides, "owes": entry.Owes, "once": entry.Once} {
+		for key, list := range map[string][]string{"decides": entry.Decides, "owes": entry.Owes, "once": entry.Once, "waives": entry.Waives} {
 			if list != nil {
 				all[name][key] = list
 			}

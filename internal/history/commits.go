@@ -72,6 +72,7 @@ type (
 const (
 	AlterationRounded = outboxrow.AlterationRounded
 	AlterationShifted = outboxrow.AlterationShifted
+	AlterationStale   = outboxrow.AlterationStale
 	AlterationOther   = outboxrow.AlterationOther
 )
 

@@ -33,6 +33,8 @@ type Resent struct {
 	Missing  []string `json:"missing,omitempty"`
 	// Doubtful are those of the two lists that may be so by design, such as a row for each attempt.
 	Doubtful []string `json:"doubtful,omitempty"`
+	// Inflated are the amounts that have moved further than their commits account for.
+	Inflated []string `json:"inflated,omitempty"`
 	// Unkeyed are the calls that were repeated without a key that stayed the same.
 	Unkeyed []string `json:"unkeyed,omitempty"`
 	// HasWaited means that the missing effects have had over an hour to come.
@@ -52,11 +54,12 @@ type ResentBugKind int
 // These constants are the values of [ResentBugKind].
 const (
 	NoResentBug ResentBugKind = iota
-	// In the next four, an effect is repeated.
+	// In the next five, an effect is repeated.
 	AppliedAfterSuccess
 	AppliedInRace
 	AppliedAfterFault
 	AppliedByWorker
+	KeptAfterRollback
 	// In the last three, an effect is missing.
 	ServedWithoutWork
 	RetrySkipped
@@ -99,6 +102,8 @@ func (v *View) FindResentBug() ResentBug {
 	switch {
 	case r == nil || len(answers) == 0:
 		return ResentBug{}
+	case len(r.Inflated) > 0 && len(v.FiredFaults) > 0:
+		return r.bugOf(KeptAfterRollback, r.Inflated, true)
 	case len(r.Repeated) > 0 && !r.LacksWork():
 		kind := v.kindOfRepeat(answers)
 		return r.bugOf(kind, r.Repeated, r.KeyKind == SureKey || kind == AppliedByWorker)

@@ -38,6 +38,7 @@ type Observed struct {
 
 	mu              sync.Mutex
 	sent, delivered []route.Message
+	rollbacks       route.Rollbacks
 	// polls is nil except during [Observed.WatchPolls].
 	polls map[string][]time.Duration
 }
@@ -47,6 +48,7 @@ func (o *Observed) Attach(l *Live) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.Live, o.sent, o.delivered, o.stuckCountByConsumer = l, nil, nil, map[string]int{}
+	o.rollbacks = route.Rollbacks{}
 }
 
 func (o *Observed) start(ctx context.Context, l *Live) error {
@@ -69,6 +71,9 @@ func (o *Observed) Observe(seen wire.Observation) {
 		kind := fmt.Sprint(seen.Link, seen.Event.Fingerprint, label.KindOf(seen.Label))
 		o.polls[kind] = append(o.polls[kind], o.Elapsed())
 	}
+	if isStatement := seen.Kind == wire.Reply && seen.Link.Server == faults.Postgres; isStatement && o.Live != nil {
+		o.observeStatement(seen)
+	}
 	if seen.Event.Message == nil || o.Live == nil || len(o.sent)+len(o.delivered) >= maxObservedMessages {
 		return
 	}
@@ -77,6 +82,12 @@ func (o *Observed) Observe(seen wire.Observation) {
 		o.sent = append(o.sent, o.messageOf(seen))
 	} else if hasArrived && label.KindOf(seen.Label).MayDeliver() {
 		o.delivered = append(o.delivered, o.messageOf(seen))
+	}
+}
+
+func (o *Observed) observeStatement(reply wire.Observation) {
+	if reply.Link.Is(faults.App) && reply.Event.Error == "" {
+		o.rollbacks.Observe(o.Elapsed(), reply.ConnID, label.Of(reply.Label), reply.Event.InTransaction)
 	}
 }
 
@@ -102,6 +113,7 @@ func (o *Observed) Activity(ctx context.Context, since time.Duration, withAuthor
 	defer o.mu.Unlock()
 	isNew := func(m route.Message) bool { return m.At >= since }
 	a.Sent, a.Delivered = lists.Keep(o.sent, isNew), lists.Keep(o.delivered, isNew)
+	a.Undone = lists.Keep(o.rollbacks.Undone, func(u route.UndoneInsert) bool { return u.At >= since })
 	return a, err
 }
 

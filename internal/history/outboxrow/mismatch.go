@@ -7,6 +7,7 @@ type Alteration string
 const (
 	AlterationRounded Alteration = "rounded" // a number has lost digits
 	AlterationShifted Alteration = "shifted" // a time is off by the offset of a time zone
+	AlterationStale   Alteration = "stale"   // the event has what a row held before the change that it announces
 	AlterationOther   Alteration = "other"
 )
 

@@ -25,6 +25,7 @@ type Attribution struct {
 	commits     []Commit
 	isCommitted map[string]bool
 	rowCounts   map[rowsOfCall]int
+	versions    rowVersions
 	// callByIdentity has the call that each new row belongs to, and callByKey the long keys of those rows.
 	callByIdentity, callByKey map[string]string
 }
@@ -42,7 +43,7 @@ type rowsOfCall struct {
 func (r *Route) Attribute(calls []Call, commits []Commit) *Attribution {
 	a := &Attribution{
 		route: r, calls: calls, commits: commits, CallByName: map[string]string{}, isCommitted: map[string]bool{}, rowCounts: map[rowsOfCall]int{},
-		callByIdentity: map[string]string{}, callByKey: map[string]string{}, Pending: r.countPending(commits),
+		callByIdentity: map[string]string{}, callByKey: map[string]string{}, Pending: r.countPending(commits), versions: versionsOf(r.OldRows),
 	}
 	for _, c := range commits {
 		a.addCommit(c)
@@ -67,10 +68,15 @@ func (a *Attribution) lastCallBefore(c Commit) Call {
 func (a *Attribution) addCommit(c Commit) {
 	call, owner, tokens := a.lastCallBefore(c), "", make([]string, len(c.Changes))
 	decides := slices.ContainsFunc(c.Changes, func(row outboxrow.Change) bool { return changeOf(row) == a.route.First })
+	if decides {
+		call = a.callThatCommitsLate(call)
+	}
 	isOfApp := c.mayBeOfApp() && !a.route.isOfHandler(c, call)
 	isOfRequest := isOfApp && (call.isOpenAt(c.At) || decides)
 	for i, row := range c.Changes {
-		tokens[i] = a.callOf(row, call, isOfRequest)
+		if !a.isNoise(row) {
+			tokens[i] = a.callOf(row, call, isOfRequest)
+		}
 		if tokens[i] == "" {
 			continue
 		}
@@ -84,6 +90,30 @@ func (a *Attribution) addCommit(c Commit) {
 		}
 	}
 	a.CallByCommit, a.CallByRow = append(a.CallByCommit, owner), append(a.CallByRow, tokens)
+}
+
+// callThatCommitsLate returns the last call, unless that has all its deciding rows, and an earlier one has neither an answer nor a
+// commit. The app may go on with a request that its client has given up.
+func (a *Attribution) callThatCommitsLate(last Call) Call {
+	if !a.route.IsRepeated || a.rowCounts[rowsOfCall{last.Token, a.route.First, anyStates}] < a.route.firstRowCount {
+		return last
+	}
+	for _, earlier := range a.calls {
+		lacksRows := a.rowCounts[rowsOfCall{earlier.Token, a.route.First, anyStates}] < a.route.firstRowCount
+		if isGivenUp := earlier.SentAt < last.SentAt && !earlier.isAnswered(); isGivenUp && lacksRows && earlier.Instance == last.Instance {
+			return earlier
+		}
+	}
+	return last
+}
+
+// isNoise must get each row once, in the order of the log.
+func (a *Attribution) isNoise(row outboxrow.Change) bool {
+	if len(a.route.noise) == 0 {
+		return false
+	}
+	changed, isKnown := a.versions.advance(row)
+	return a.route.noise.explains(row, changed, isKnown)
 }
 
 // isOfHandler is true for the commit of a consumer inside the app, which may write the same table as the request.

@@ -3,7 +3,6 @@ package route
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -32,6 +31,11 @@ type Background struct {
 	IsAlwaysBusy bool
 	// MachineNames stay out of what is learned.
 	MachineNames footprint.MachineNames
+	noise        noisyColumns
+	timerMails   []envelope
+	outbox       outboxTables
+	// announces is nil unless the pass has rolled an insert back.
+	announces map[announcement]bool
 	// isOfRequests has each type of message. It is false for those that idle time brings.
 	isOfRequests map[string]bool
 	// dueByFootprint has the kinds of step that have followed from the requests with each footprint.
@@ -39,11 +43,13 @@ type Background struct {
 }
 
 // followsRequests is false for a type that the pass has not seen either, because a rare timer may have sent it.
-func (b Background) followsRequests(eventType string) bool { return b.isOfRequests[eventType] }
+func (b Background) followsRequests(e event) bool {
+	return b.isOfRequests[e.eventType] && !b.isMailOfTimer(e)
+}
 
 // Types returns the types of the messages that have followed the requests.
 func (b Background) Types() []string {
-	return lists.Keep(slices.Sorted(maps.Keys(b.isOfRequests)), b.followsRequests)
+	return lists.Keep(slices.Sorted(maps.Keys(b.isOfRequests)), func(eventType string) bool { return b.isOfRequests[eventType] })
 }
 
 // Pass is what a service has done during all requests, and in the idle time until End.
@@ -55,7 +61,7 @@ type Pass struct {
 	Polls map[string][]time.Duration
 }
 
-// PlayedRequest is one request of a pass that has worked.
+// PlayedRequest is one request of a pass that has worked, or has left a trace.
 type PlayedRequest struct {
 	Call
 	Name   string
@@ -64,7 +70,7 @@ type PlayedRequest struct {
 
 // LearnBackground needs at least one request.
 func LearnBackground(p Pass) Background {
-	b := Background{Changes: p.changesOfReads(), isOfRequests: map[string]bool{}}
+	b := Background{Changes: p.changesOfReads(), isOfRequests: map[string]bool{}, outbox: p.findOutboxTables()}
 	timesByChange, timesByType := map[Change][]time.Duration{}, map[string][]time.Duration{}
 	for _, c := range p.Commits {
 		for _, row := range c.Changes {
@@ -74,8 +80,9 @@ func LearnBackground(p Pass) Background {
 	for change, times := range timesByChange {
 		b.Changes[change] = b.Changes[change] || p.recursInIdleTime(times)
 	}
+	b.noise, b.announces, b.timerMails = p.noisyColumnsOf(b.Changes), p.announcements(), p.mailsOfTimers()
 	for _, e := range eventsIn(p.Sent...) {
-		if e.At >= p.Requests[0].SentAt && !e.isCallOfConsumer() {
+		if e.At >= p.Requests[0].SentAt && !e.isCallOfConsumer() && !b.isMailOfTimer(e) {
 			timesByType[e.eventType] = append(timesByType[e.eventType], e.At)
 		}
 	}
@@ -85,7 +92,7 @@ func LearnBackground(p Pass) Background {
 			delays = append(delays, times[0]-p.idleSince())
 		}
 	}
-	b.RestTime = restTimeFor(append(delays, p.delaysInOutbox()...))
+	b.RestTime = restTimeFor(append(delays, p.delaysIn(b.outbox)...))
 	if p.Polls != nil {
 		b.learnShortRest(p)
 	}
@@ -126,11 +133,11 @@ func (a Activity) rowsOf(call Call) (rows []outboxrow.Change) {
 	return rows
 }
 
-// delaysInOutbox returns how long each row has waited for its relay.
-func (p Pass) delaysInOutbox() (delays []time.Duration) {
+// delaysIn returns how long each row has waited for its relay.
+func (p Pass) delaysIn(outbox outboxTables) (delays []time.Duration) {
 	addedAt := map[string]time.Duration{}
 	for _, c := range p.Commits {
-		for _, row := range lists.Keep(c.Changes, mayHoldOutputs) {
+		for _, row := range lists.Keep(c.Changes, outbox.mayHoldOutputs) {
 			if since, isWaiting := addedAt[row.Identity()]; row.Adds() {
 				addedAt[row.Identity()] = c.At
 			} else if isWaiting {
@@ -158,27 +165,21 @@ func (b Background) CountWork(a Activity) (count int) {
 	for _, c := range a.Commits {
 		count += len(lists.Keep(c.Changes, func(row outboxrow.Change) bool { return !b.Changes[changeOf(row)] }))
 	}
-	return count + len(lists.Keep(eventsIn(a.Sent...), func(e event) bool { return b.followsRequests(e.eventType) }))
+	return count + len(lists.Keep(eventsIn(a.Sent...), b.followsRequests))
 }
 
 // FootprintOf returns the same text for two calls that have done the same before their answers. It leaves out the marks of a relay.
 func (b Background) FootprintOf(call Call, a Activity) string {
-	var parts []string
-	for _, row := range a.rowsOf(call) {
-		if isMark := !row.Adds() && isNamedAsOutbox(row); !isMark && !b.Changes[changeOf(row)] {
-			parts = lists.AppendNew(parts, changeOf(row).String()+" "+statesOf(row)+typesOf(row))
-		}
-	}
-	if len(parts) == 0 && slices.ContainsFunc(a.Sent, func(m Message) bool { return m.Program == faults.App && call.isOpenAt(m.At) }) {
+	text := b.describeRows(a.rowsOf(call))
+	if text == "" && slices.ContainsFunc(a.Sent, func(m Message) bool { return m.Program == faults.App && call.isOpenAt(m.At) }) {
 		return "a message"
 	}
-	slices.Sort(parts)
-	return strings.Join(parts, ", ")
+	return text
 }
 
-func typesOf(row outboxrow.Change) (types string) {
+func (b Background) typesOf(row outboxrow.Change) (types string) {
 	for _, c := range row.Row {
-		if mayHoldOutputs(row) && typeColumnPattern.MatchName(c.Name) && typeValuePattern.MatchString(c.Value) {
+		if b.outbox.mayHoldOutputs(row) && typeColumnPattern.MatchName(c.Name) && typeValuePattern.MatchString(c.Value) {
 			types += " " + withoutIDs(c.Value)
 		}
 	}
@@ -196,9 +197,4 @@ func (a Activity) MayAwaitRelay() bool {
 	// A relay with a cursor touches no row, but it has sent them all.
 	waiting := lists.Keep(slices.Collect(maps.Values(isWaiting)), func(is bool) bool { return is })
 	return len(a.Sent) == 0 || len(waiting) > 0 && len(eventsIn(a.Sent...)) < len(isWaiting)
-}
-
-// HasSent reports whether a message has the type.
-func (a Activity) HasSent(eventType string) bool {
-	return slices.ContainsFunc(eventsIn(a.Sent...), func(e event) bool { return e.eventType == eventType })
 }

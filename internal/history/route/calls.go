@@ -43,7 +43,7 @@ func (r *Route) mustNotRepeat(m Message, l Lesson) bool {
 	if len(events) == 0 || m.Destination.takesCalls() && lookupPathPattern.MatchString(m.Topic) {
 		return false
 	}
-	o, isOfApp := r.outputOf(events[0].eventType), m.Program == faults.App && l.Background.followsRequests(events[0].eventType)
+	o, isOfApp := r.outputOf(events[0].eventType), m.Program == faults.App && l.Background.followsRequests(events[0])
 	isRelayed := o != nil && !o.IsDirect
 	isDirect, hasNoRow := isOfApp && l.Calls[0].isOpenAt(m.At) && !isRelayed, isOfApp && !r.hasOutboxTable()
 	switch {

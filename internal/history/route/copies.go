@@ -31,7 +31,10 @@ func (r *Route) CountCopies(commits []Commit, calls []footprint.Call) (_ history
 	s := r.Resend
 	record := r.recordOf(s.Key.Value, commits, calls)
 	found, totals := history.Resent{Key: s.Key.Rule, KeyKind: s.Key.Kind}, footprint.TotalsOf(record.Commits, r.isOutboxOnly)
-	outcome := footprint.Count(record, manifest.Footprint{"": slices.Concat(s.once, s.awaited)})[0]
+	var outcome footprint.Outcome
+	if effects := slices.Concat(s.once, s.awaited); len(effects) > 0 {
+		outcome = footprint.Count(record, manifest.Footprint{"": effects})[0]
+	}
 	isMissing := func(e manifest.Effect) bool {
 		if e.Verb.IsIdempotent() {
 			return slices.Contains(outcome.Missing, e)
@@ -53,6 +56,7 @@ func (r *Route) CountCopies(commits []Commit, calls []footprint.Call) (_ history
 			found.Doubtful = lists.AppendNew(found.Doubtful, line)
 		}
 	}
+	found.Inflated = s.inflatedAmounts(totals, commits)
 	found.Unkeyed = r.withoutCallsOfSecondOrder(outcome.Unkeyed, totals, calls)
 	return found, !slices.ContainsFunc(slices.Concat(s.once, s.awaited), isMissing)
 }

@@ -21,6 +21,12 @@ type write struct {
 	at               time.Duration
 	// isIncidental means that reads or idle time make such changes too, or that only times have changed.
 	isIncidental bool
+	// isNoise marks those of them that no decision counts, although another update of the table decides.
+	isNoise bool
+	// changed has the new values of an update, if its old version is known.
+	changed           outboxrow.Row
+	isOldVersionKnown bool
+	old               outboxrow.Row
 	// isTakenUp means that a later transaction has changed or deleted the row.
 	isTakenUp bool
 	// lastWriter is the program that has done so last.
@@ -37,21 +43,24 @@ type decider struct {
 	outbox []string
 	// isTaken has the positions of the outbox rows that have their message.
 	isTaken map[int]bool
+	// again is [Lesson.Again], and calls has the time of each call that the request has made itself.
+	again *Activity
+	calls []time.Duration
 }
 
 // writesOf returns what the app has committed until its answer. If that is nothing of weight, it may commit after its answer.
 func writesOf(l Lesson) []write {
-	versions, lastCommitOf := map[string]outboxrow.Row{}, map[string]int{}
-	for _, row := range l.EarlierRows {
-		versions[row.Identity()] = row.Row
-	}
+	versions, lastCommitOf := versionsOf(l.EarlierRows), map[string]int{}
 	var all []write
 	for i, c := range l.Commits {
 		for _, row := range c.Changes {
 			id := row.Identity()
 			isSame := row.Kind == outboxrow.Update && id != "" && differsOnlyInTimes(versions[id], row.Row)
-			if versions[id], lastCommitOf[id] = row.Row, i; c.mayBeOfApp() {
-				all = append(all, write{Change: row, stored: eventOfRow(row), position: len(all), commit: i, at: c.At, isIncidental: isSame || l.Background.Changes[changeOf(row)]})
+			w := write{Change: row, position: len(all), commit: i, at: c.At, old: versions[id], isIncidental: isSame || l.Background.Changes[changeOf(row)]}
+			w.changed, w.isOldVersionKnown = versions.advance(row)
+			if lastCommitOf[id] = i; c.mayBeOfApp() {
+				w.stored = eventOfRow(row)
+				all = append(all, w)
 			}
 		}
 	}
@@ -69,7 +78,7 @@ func writesOf(l Lesson) []write {
 // candidates returns the writes that may decide.
 func (d *decider) candidates() []write {
 	if len(d.stated) > 0 {
-		return lists.Keep(d.writes, func(w write) bool { return slices.Contains(d.stated, changeOf(w.Change).String()) })
+		return lists.Keep(d.writes, func(w write) bool { return !w.isNoise && slices.Contains(d.stated, changeOf(w.Change).String()) })
 	}
 	return lists.Keep(d.writes, func(w write) bool {
 		return !w.isIncidental && !slices.Contains(d.outbox, w.Table) && !isNamedAsOutbox(w.Change)
@@ -104,6 +113,9 @@ func (d *decider) withoutAuditRows(writes []write) []write {
 func (d *decider) decideByRow(e event, row write) write {
 	candidates := d.candidatesFor(e)
 	if together := lists.Keep(candidates, func(w write) bool { return w.commit == row.commit }); len(together) > 0 {
+		if subjects := d.earlierSubjects(e, row, together); len(subjects) > 0 {
+			return likeliestIn(nearestCommit(subjects, row.at), e)
+		}
 		return likeliestIn(d.withoutAuditRows(together), e)
 	}
 	if len(d.stated) == 0 {
@@ -188,7 +200,7 @@ func (r *Route) NewStates() (states []string) {
 func (d *decider) decisionAt(w write) Decision {
 	decision := Decision{Change: changeOf(w.Change), States: statesOf(w.Change)}
 	for _, earlier := range d.writes[:w.position+1] {
-		if changeOf(earlier.Change) == decision.Change && statesOf(earlier.Change) == decision.States {
+		if !earlier.isNoise && changeOf(earlier.Change) == decision.Change && statesOf(earlier.Change) == decision.States {
 			decision.Rows++
 		}
 	}

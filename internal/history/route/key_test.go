@@ -87,16 +87,16 @@ func TestTheManifestCorrectsAKey(t *testing.T) {
 	}
 }
 
-func TestOnlyTheListedEffectsAreCounted(t *testing.T) {
+func TestOnlyAWaivedEffectIsNotCounted(t *testing.T) {
 	request, twice := requestWith("POST /orders", "", "Idempotency-Key: k1"), shopLesson(2).Commits
-	for want, listed := range map[string][]string{"insert orders, insert invoices": nil, "insert orders": {"insert orders"}} {
+	for want, waived := range map[string][]string{"insert orders, insert invoices": nil, "insert orders": {"insert invoices"}} {
 		l := shopLesson(1)
 		r := mustLearn(t, l)
-		if err := r.LearnResend(l, request, manifest.Route{Once: listed}); err != nil {
+		if err := r.LearnResend(l, request, manifest.Route{Once: []string{"insert orders"}, Waives: waived}); err != nil {
 			t.Fatal(err)
 		}
 		if found, _ := r.CountCopies(twice, nil); strings.Join(found.Repeated, ", ") != want {
-			t.Errorf("with once: %q, two orders repeat %q, want %s", listed, found.Repeated, want)
+			t.Errorf("with waives: %q, two orders repeat %q, want %s", waived, found.Repeated, want)
 		}
 	}
 }
@@ -106,7 +106,7 @@ func TestAListedEffectMustExist(t *testing.T) {
 	for line, wantsError := range map[string]bool{"insert ordres": true, "insert orders": false, "insert outbox": false} {
 		r := mustLearn(t, shopLesson(1))
 		err := r.LearnResend(shopLesson(1), request, manifest.Route{Once: []string{line}})
-		if (err != nil) != wantsError || err == nil && !slices.Equal(r.Resend.Lines(), []string{line}) {
+		if (err != nil) != wantsError || err == nil && !slices.Contains(r.Resend.Lines(), line) {
 			t.Errorf("once: [%s] gives %q and the error %v", line, r.Resend.Lines(), err)
 		}
 	}

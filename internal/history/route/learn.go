@@ -19,6 +19,8 @@ type Activity struct {
 	Sent, Delivered []Message
 	// CallsByProgram holds the requests and mails of each consumer.
 	CallsByProgram map[faults.Role][]footprint.Call
+	// Undone has the inserts that the app has rolled back.
+	Undone []UndoneInsert
 }
 
 // Lesson is what has followed from a request without a fault, in a service that was at rest. Each table should have ids of its own.
@@ -30,22 +32,33 @@ type Lesson struct {
 	// EarlierRows are the changes of the earlier requests. The log of a database lacks the old version of a row.
 	EarlierRows []outboxrow.Change
 	Background  Background
+	// absent has those of [Lesson.DoubtfulRows] that the database lacks.
+	absent []outboxrow.Change
 	// leftOut begins [Route.LeftOut].
 	leftOut []string
 }
 
 // Learn returns what the lesson's only call owes. The argument decides is the manifest's key, and may be empty.
 func Learn(l Lesson, decides []string) (*Route, error) {
-	r, d := &Route{LeftOut: slices.Clone(l.leftOut)}, &decider{writes: writesOf(l), stated: decides, isTaken: map[int]bool{}}
+	r, d := &Route{LeftOut: slices.Clone(l.leftOut)}, &decider{writes: writesOf(l), stated: decides, isTaken: map[int]bool{}, again: l.Again}
+	own := l.ownEvents(d.writes)
+	r.noise = takeBackFromNoise(d.writes, l.Background.noise, own)
+	for _, e := range lists.Keep(own, func(e event) bool { return e.isSentBy(l.Calls[0]) && e.Destination.takesCalls() }) {
+		d.calls = append(d.calls, e.At)
+	}
 	if len(decides) > 0 && len(d.candidates()) == 0 {
 		return nil, fmt.Errorf("it no longer commits %s, so correct its key decides", decides[0])
 	}
-	events := r.addOutputs(l.ownEvents(d.writes), l.Commits)
+	events := r.addOutputs(own, l.Commits)
 	rows := d.outboxRowsOf(events, l.Calls[0]) // the candidates depend on all of these
 	var firsts []write
 	isCounted := true
 	for i, e := range events {
-		firsts = append(firsts, r.addDecision(d, e, rows[i], l.Calls[0], firsts)...)
+		if row, isGhost := l.absentRowOf(e); isGhost {
+			r.addGhost(d, e, row)
+		} else {
+			firsts = append(firsts, r.addDecision(d, e, rows[i], l.Calls[0], firsts)...)
+		}
 		isCounted = isCounted && (rows[i] != nil || e.isSentBy(l.Calls[0]))
 	}
 	if len(firsts) == 0 { // the manifest may list an output that is gone
@@ -56,6 +69,7 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 	}
 	r.Outputs = lists.Keep(r.Outputs, func(o Output) bool { return len(o.Due) > 0 })
 	r.Outbox, r.Changes, r.footprint = d.outbox, l.ownChanges(), l.Background.ChangesOf(l.Calls[0], l.Activity)
+	r.firstRowCount = len(lists.Keep(d.writes, func(w write) bool { return changeOf(w.Change) == r.First }))
 	r.commitsLate = slices.ContainsFunc(d.writes, func(w write) bool { return w.at > l.Calls[0].AnsweredAt })
 	if r.useStoredIDs(events, rows); isCounted {
 		r.learnMarks(l.Commits)
@@ -63,6 +77,7 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 	r.touchesRows = !r.hasUntouchedRow(l.Commits)
 	r.useOwnIDs(events, rows, eventsIn(l.Delivered...))
 	r.learnUnstored(l, events, rows)
+	r.learnNews(events, d.writes)
 	r.learnEffects(l)
 	return r, nil
 }
@@ -71,7 +86,7 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 func (l Lesson) ownEvents(writes []write) []event {
 	return lists.Keep(eventsIn(l.Sent...), func(e event) bool {
 		isNamed := slices.ContainsFunc(writes, func(w write) bool { return w.Adds() && !w.isIncidental && e.hasKeyOf(w.Change) })
-		return !e.isCallOfConsumer() && (isNamed || l.Background.followsRequests(e.eventType))
+		return !e.isCallOfConsumer() && (isNamed || l.Background.followsRequests(e))
 	})
 }
 
@@ -105,6 +120,9 @@ func (r *Route) addOutputs(events []event, commits []Commit) []event {
 		if r.outputOf(e.eventType) == nil {
 			alike := lists.Keep(events, func(other event) bool { return other.eventType == e.eventType })
 			r.Outputs = append(r.Outputs, Output{Destination: e.Destination.Name, Type: e.eventType, Sender: e.Program, IDFields: idFieldsOf(alike, isStored, tableByNumber)})
+		}
+		if o := r.outputOf(e.eventType); e.isMail() && (len(o.envelopes) == 0 || !o.mayBe(e)) {
+			o.envelopes = append(o.envelopes, e.envelope())
 		}
 		fields, _ := r.read(e, "")
 		isNew := !isSeen[fields.ID]
@@ -156,6 +174,7 @@ func (r *Route) addDecision(d *decider, e event, row *write, call Call, earlier 
 	if row != nil {
 		due = d.decideByRow(e, *row)
 		first, releasedAt = due, row.at
+		o.noteRow(*row, due)
 		r.noteUnrelated(d, e, due)
 	} else {
 		due, first, isFound = d.decideByTime(e, isDirect)
@@ -185,6 +204,10 @@ func (r *Route) addDecision(d *decider, e event, row *write, call Call, earlier 
 		r.Doubt = "sends " + e.eventType + " before it commits " + changeOf(first.Change).String() + ", and the message does not show whether it is about that row"
 	}
 	return []write{first}
+}
+
+func (o *Output) noteRow(row, due write) {
+	o.isStoredApart = o.isStoredApart || due.commit != row.commit
 }
 
 // noteUnrelated warns if an outbox row decides by itself, although the request has committed something else. That may be a dual write.

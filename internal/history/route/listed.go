@@ -8,48 +8,49 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-// Owe makes the route owe what the manifest lists under owes, in place of what it was seen to do. A nil list changes nothing.
-func (r *Route) Owe(listed []string) {
-	if r.listed = listed; listed == nil {
-		return
-	}
-	for _, line := range r.Entry().Owes {
-		if !slices.Contains(listed, line) {
-			r.LeftOut = lists.AppendNew(r.LeftOut, line+", which its key owes does not list")
-		}
-	}
-	seen := *r
-	r.Outputs, r.Effects = nil, map[faults.Role]manifest.Footprint{}
-	for _, line := range listed {
+// Owe adds what the manifest lists to what the route was seen to do, and takes away only what it waives.
+func (r *Route) Owe(entry manifest.Route) {
+	seen := r.Entry().Owes
+	for _, line := range lists.Keep(entry.Owes, func(line string) bool { return !slices.Contains(seen, line) && !entry.IsWaived(line) }) {
 		owed, _ := manifest.ParseOwed(line) // the manifest's check has read it
-		if r.outputOf(owed.Type) == nil {
-			r.oweOutput(owed, seen.outputOf(owed.Type))
-		}
-		if owed.Program != "" {
-			r.oweEffect(owed, seen.Effects[owed.Program][owed.Type])
-		}
+		r.oweLost(owed)
 	}
+	for _, line := range lists.Keep(seen, entry.IsWaived) {
+		r.LeftOut = lists.AppendNew(r.LeftOut, line+", which the manifest waives")
+	}
+	r.entry = entry
+	r.dropWaived()
 }
 
-func (r *Route) oweOutput(owed manifest.Owed, seen *Output) {
-	if seen == nil {
-		seen = &Output{Destination: owed.Destination(), Type: owed.Type, Due: []Decision{{IsAlways: true}}}
-		r.HasLostOutput = true
+// oweLost adds a line that no longer follows from the request.
+func (r *Route) oweLost(owed manifest.Owed) {
+	if r.HasLostOutput = true; r.outputOf(owed.Type) == nil {
+		r.Outputs = append(r.Outputs, Output{Destination: owed.Destination(), Type: owed.Type, Due: []Decision{{IsAlways: true}}})
 	}
-	r.Outputs = append(r.Outputs, *seen)
-}
-
-func (r *Route) oweEffect(owed manifest.Owed, seen []manifest.Effect) {
-	effects := lists.Keep(seen, func(e manifest.Effect) bool {
-		return manifest.Owed{Type: owed.Type, Program: owed.Program, Effect: e}.String() == owed.String()
-	})
-	if len(effects) == 0 {
-		effects, r.HasLostOutput = []manifest.Effect{owed.Effect}, true
+	if owed.Program == "" {
+		return
 	}
 	if r.Effects[owed.Program] == nil {
 		r.Effects[owed.Program] = manifest.Footprint{}
 	}
-	r.Effects[owed.Program][owed.Type] = append(r.Effects[owed.Program][owed.Type], effects...)
+	r.Effects[owed.Program][owed.Type] = append(r.Effects[owed.Program][owed.Type], owed.Effect)
+}
+
+func (r *Route) dropWaived() {
+	r.Outputs = lists.Keep(r.Outputs, func(o Output) bool { return !r.entry.IsWaived(o.Type) })
+	for program, effectsByType := range r.Effects {
+		for eventType, effects := range effectsByType {
+			effectsByType[eventType] = lists.Keep(effects, func(e manifest.Effect) bool {
+				return !r.entry.IsWaived(manifest.Owed{Type: eventType, Program: program, Effect: e}.String())
+			})
+			if len(effectsByType[eventType]) == 0 && len(effects) > 0 {
+				delete(effectsByType, eventType)
+			}
+		}
+		if len(effectsByType) == 0 {
+			delete(r.Effects, program)
+		}
+	}
 }
 
 // Target returns a target whose order is the route's request, so that a trial treats it like any other.

@@ -36,6 +36,8 @@ func (m Message) isCallOfConsumer() bool {
 	return m.Program.Base() == faults.Consumer && m.Destination.Name != ""
 }
 
+const mailType = "mail"
+
 // event is a message, or one element of a batch.
 type event struct {
 	Message
@@ -75,8 +77,8 @@ func eventsIn(messages ...Message) (events []event) {
 		for _, fields := range splitBatch(append(all, fieldrule.IDsInTextsOf(all)...)) {
 			named := typeIn(fields)
 			e := event{Message: m, fields: fields, eventType: cmp.Or(named, m.plainTopic()), hasTypeField: named != ""}
-			if m.Destination.isFinal() && !m.Destination.takesCalls() {
-				e.eventType = "mail"
+			if e.isMail() {
+				e.eventType = mailType
 			}
 			if m.Destination.Name != "" {
 				e.eventType += manifest.OwedTo + m.Destination.Name
@@ -183,7 +185,7 @@ func (r *Route) Reader(at Destination, onlyCall string) func(manifest.Message) [
 
 func (r *Route) read(e event, onlyCall string) (_ manifest.EventFields, isOwed bool) {
 	o := r.outputOf(e.eventType)
-	if o == nil {
+	if o == nil || !o.mayBe(e) {
 		return manifest.EventFields{}, false
 	}
 	fields, parts := manifest.EventFields{Event: true, Type: o.Type, Order: onlyCall}, e.valuesAt(o.IDFields)

@@ -1,6 +1,7 @@
 package route
 
 import (
+	"encoding/json"
 	"net/url"
 	"path"
 	"strings"
@@ -62,7 +63,16 @@ func (n *Namer) NameOf(r manifest.Request) string {
 	if mutation := mutationPattern.FindStringSubmatch(r.Body); mutation != nil {
 		name += " " + mutation[1]
 	}
-	return name
+	return strings.TrimSpace(name + " " + methodOfJSONRPC(r.Body))
+}
+
+// methodOfJSONRPC returns the method of a request of that protocol, or "".
+func methodOfJSONRPC(body string) string {
+	var call struct{ JSONRPC, Method string }
+	if json.Unmarshal([]byte(body), &call) != nil || call.JSONRPC == "" || !typeValuePattern.MatchString(call.Method) {
+		return ""
+	}
+	return call.Method
 }
 
 func (n *Namer) isID(segment string, position int) bool {

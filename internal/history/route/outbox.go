@@ -3,9 +3,13 @@ package route
 import (
 	"cmp"
 	"slices"
+	"strings"
+	"time"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
@@ -105,4 +109,36 @@ func (d *decider) isStoredMessage(row write, e event) bool {
 	}
 	payload := payloadOf(row.Change)
 	return hasEventName || slices.ContainsFunc(d.writes, func(w write) bool { return w.Table != row.Table && payload.surelyNames(w) && e.surelyNames(w) })
+}
+
+// outboxTables has the tables that were seen to work as an outbox, whatever their names.
+type outboxTables map[string]bool
+
+// findOutboxTables returns those in which each new row was changed later, and one has had the type of a message that then went out.
+func (a Activity) findOutboxTables() outboxTables {
+	lastSentAt, found, tableByUntouchedRow := map[string]time.Duration{}, outboxTables{}, map[string]string{}
+	for _, e := range lists.Keep(eventsIn(a.Sent...), func(e event) bool { return !e.isMail() }) {
+		eventType, _, _ := strings.Cut(e.eventType, manifest.OwedTo)
+		lastSentAt[eventType] = e.At
+	}
+	for _, c := range a.Commits {
+		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return !isNamedAsOutbox(row) }) {
+			if delete(tableByUntouchedRow, row.Identity()); row.Adds() && row.Identity() != "" {
+				tableByUntouchedRow[row.Identity()] = row.Table
+				found[row.Table] = found[row.Table] || slices.ContainsFunc(valuesOf(row), func(value string) bool { return lastSentAt[value] > c.At })
+			}
+		}
+	}
+	for _, table := range tableByUntouchedRow {
+		delete(found, table)
+	}
+	return found
+}
+
+func (t outboxTables) mayHoldOutputs(row outboxrow.Change) bool {
+	return t[row.Table] || mayHoldOutputs(row)
+}
+
+func (t outboxTables) isStoredOutput(row outboxrow.Change) bool {
+	return row.Adds() && t.mayHoldOutputs(row)
 }

@@ -20,7 +20,7 @@ import (
 // rely on one must do all its work in one commit, with its outbox rows.
 func (r *Route) MayRepeat(l Lesson) bool {
 	writes := writesOf(l)
-	if r.First.Kind != outboxrow.Insert || r.HasLostOutput || len(r.Outputs) == 0 {
+	if r.First.Kind != outboxrow.Insert || r.FailsWithoutFault() || len(r.Outputs) == 0 {
 		return false
 	}
 	isAtomic := r.hasOutboxTable() && !slices.ContainsFunc(writes, func(w write) bool { return w.commit != writes[0].commit })
@@ -100,9 +100,7 @@ func (r *Route) Repeat(request manifest.Request, l Lesson) (_ *Route, obstacle s
 		}
 	}
 	repeated.learnEffects(l) // many events show more than one, for example that a value or a row is new only the first time
-	if r.listed != nil {
-		repeated.Owe(lists.Keep(repeated.Entry().Owes, func(line string) bool { return slices.Contains(r.listed, line) }))
-	}
+	repeated.dropWaived()
 	return &repeated, ""
 }
 

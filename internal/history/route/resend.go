@@ -3,6 +3,7 @@ package route
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -29,6 +30,8 @@ type Resend struct {
 	totals        footprint.Totals
 	// isDoubtful has the tables that may get a row for each copy by design.
 	isDoubtful map[string]bool
+	// stepByAmount is set only for a request without a key.
+	stepByAmount map[manifest.Effect]float64
 }
 
 // recordNamePattern matches the tables in which a service notes the requests that it gets, and the work that it has yet to do.
@@ -50,28 +53,32 @@ func (r *Route) LearnResend(l Lesson, request manifest.Request, entry manifest.R
 	if s.once = append(s.once, r.callsOf(l)...); s.Key.Kind.IsSent() {
 		r.findRecordsOfCopies(l)
 	}
-	if entry.Once != nil {
-		err = r.judgeListedEffects(entry.Once)
-	}
+	err = r.judgeListedEffects(entry)
 	if s.Key.Kind == "" {
 		s.once = lists.Keep(s.once, isCall)
+		r.learnSteps(l, request)
+		maps.DeleteFunc(s.stepByAmount, func(e manifest.Effect, _ float64) bool { return entry.IsWaived(lineOf(e)) })
 	}
-	if len(s.once) == 0 {
+	if len(s.once)+len(s.stepByAmount) == 0 {
 		r.Resend = nil
 	}
 	return err
 }
 
-// judgeListedEffects puts the manifest's key once in the place of what was learned.
-func (r *Route) judgeListedEffects(listed []string) error {
+// judgeListedEffects adds the manifest's key once to what was learned, and takes away what it waives. An empty list waives all.
+func (r *Route) judgeListedEffects(entry manifest.Route) error {
 	s := r.Resend
-	isListed := func(e manifest.Effect) bool { return slices.Contains(listed, lineOf(e)) }
-	for _, e := range lists.Keep(s.once, func(e manifest.Effect) bool { return !isListed(e) }) {
-		r.LeftOut = lists.AppendNew(r.LeftOut, lineOf(e)+", which is not listed under once")
+	isListed := func(e manifest.Effect) bool { return slices.Contains(entry.Once, lineOf(e)) }
+	isWaived := func(e manifest.Effect) bool {
+		return entry.IsWaived(lineOf(e)) || entry.Once != nil && len(entry.Once) == 0
 	}
 	all := slices.Concat(s.once, s.awaited)
-	s.once, s.awaited = lists.Keep(all, isListed), slices.DeleteFunc(s.awaited, isListed)
-	for _, line := range listed {
+	s.once, s.awaited = append(s.once, lists.Keep(s.awaited, isListed)...), slices.DeleteFunc(s.awaited, isListed)
+	for _, e := range lists.Keep(s.once, isWaived) {
+		r.LeftOut = lists.AppendNew(r.LeftOut, "a repeat of "+lineOf(e)+", which the manifest waives")
+	}
+	s.once = slices.DeleteFunc(s.once, isWaived)
+	for _, line := range entry.Once {
 		// What a request sends counts only with a key.
 		if known := linesOfEffects(all); !slices.Contains(known, line) && s.Key.Kind != "" {
 			return fmt.Errorf("once lists %q, which the request did not do; %s", line, yamlfile.SuggestName(line, known))

@@ -53,7 +53,7 @@ func appendAllNew(list, more []string) []string {
 
 // kindsOf leaves out what the service also does by itself.
 func (b Background) kindsOf(s step) (kinds []string) {
-	if e := s.sent; e != nil && (e.isCallOfConsumer() || b.followsRequests(e.eventType)) {
+	if e := s.sent; e != nil && (e.isCallOfConsumer() || b.followsRequests(*e)) {
 		return []string{e.eventType}
 	}
 	for _, row := range s.rows {

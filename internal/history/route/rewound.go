@@ -14,7 +14,7 @@ import (
 // ChangesOf returns what the app has committed for a call before its answer. Of the outbox it has only the added rows.
 func (b Background) ChangesOf(call Call, a Activity) (changes []Change) {
 	for _, row := range a.rowsOf(call) {
-		if isMark := !row.Adds() && mayHoldOutputs(row); !isMark && !b.Changes[changeOf(row)] {
+		if isMark := !row.Adds() && b.outbox.mayHoldOutputs(row); !isMark && !b.Changes[changeOf(row)] {
 			changes = lists.AppendNew(changes, changeOf(row))
 		}
 	}
@@ -55,7 +55,7 @@ func (b Background) BacklogAt(at time.Duration, pass Activity, outbox []string) 
 	backlog, untouched := Backlog{waiting: map[string]bool{}}, map[string]bool{}
 	for _, c := range pass.Commits {
 		for _, row := range c.Changes {
-			isOfOutbox := mayHoldOutputs(row) || slices.Contains(outbox, row.Table)
+			isOfOutbox := b.outbox.mayHoldOutputs(row) || slices.Contains(outbox, row.Table)
 			switch id := row.Identity(); {
 			case !isOfOutbox || b.Changes[changeOf(row)] && row.Adds():
 			case row.Adds() && c.At < at:

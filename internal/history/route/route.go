@@ -4,6 +4,7 @@
 package route
 
 import (
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -42,6 +43,8 @@ type Route struct {
 	Doubt string
 	// HasLostOutput means that the manifest lists something that no longer follows from the request.
 	HasLostOutput bool
+	// HasGhost means that the request announces a row that it has rolled back, without any fault.
+	HasGhost bool
 	// IsRepeated means that each call has fresh values, and that [Output.Name] tells their outputs apart.
 	IsRepeated bool
 	// OldRows has each updated row as it was before the request. The log has only the new version.
@@ -52,12 +55,16 @@ type Route struct {
 
 	// footprint has the changes that the app has committed before its answer.
 	footprint []Change
+	// firstRowCount is how many rows with [Route.First] the request commits.
+	firstRowCount int
 	// commitsLate means that the request's work goes on after its answer.
 	commitsLate bool
 	// mayLeaveGhost means that a message without an idempotency key precedes its commit.
 	mayLeaveGhost bool
-	// listed is the argument of [Route.Owe].
-	listed []string
+	// entry is the argument of [Route.Owe].
+	entry manifest.Route
+	// noise has the deciding updates that other traffic makes too, in other columns.
+	noise noisyColumns
 	// marks are those of a row that has been sent, as [outboxrow.Row.MarksSince] lists them.
 	marks []string
 	// touchesRows means that each outbox row of the lesson was marked or deleted.
@@ -89,6 +96,12 @@ type Output struct {
 	// IsEarly means that the request sends or stores one of the messages before it commits the row that the message names.
 	IsEarly bool
 
+	// news has the fields in which a message tells the new value of an updated row.
+	news []newValue
+	// envelopes is set for mails.
+	envelopes []envelope
+	// isStoredApart means that the outbox row of one of the messages commits without its deciding change.
+	isStoredApart bool
 	// sources lacks the messages that the request sends itself, and those that no commit has preceded.
 	sources []source
 }
@@ -161,6 +174,18 @@ func (r *Route) Entry() (entry manifest.Route) {
 	return entry
 }
 
+// FailsWithoutFault reports whether the lesson has shown a violation already.
+func (r *Route) FailsWithoutFault() bool { return r.HasLostOutput || r.HasGhost }
+
+// Weaknesses returns the same text for two routes that differ in no way that matters to a crash, if they owe the same for the same change.
+func (r *Route) Weaknesses() string {
+	var parts []string
+	for _, o := range r.Outputs {
+		parts = append(parts, fmt.Sprint(o.Type, o.IsDirect, o.IsEarly, o.isStoredApart, slices.Contains(r.Unstored, o.Type)))
+	}
+	return fmt.Sprint(slices.Sorted(slices.Values(parts)), r.HasGhost)
+}
+
 // CanFail is false if no fault can break a rule, because the request commits nothing and has one output that leads no further.
 func (r *Route) CanFail() bool {
 	hasSecondHop := len(r.Outputs) > 1 && r.HasRelay()
@@ -177,6 +202,29 @@ func (r *Route) Relay() string {
 		ways = append(ways, string(program))
 	}
 	return strings.Join(slices.Sorted(slices.Values(append(ways, r.Outbox...))), " ")
+}
+
+// Handlers returns a text for each piece of code that works on an output after the request: a program, and the type of its input.
+func (r *Route) Handlers() (handlers []string) {
+	for _, o := range r.Outputs {
+		if !o.IsDirect {
+			handlers = append(handlers, fmt.Sprint(o.Sender, " ", o.Type, " ", r.Outbox, " ", r.mailOf(o)))
+		}
+		for program, effectsByType := range r.Effects {
+			if len(effectsByType[o.Type]) > 0 {
+				handlers = append(handlers, fmt.Sprint(program, " ", o.Type, " ", effectsByType[o.Type]))
+			}
+		}
+	}
+	return handlers
+}
+
+// mailOf returns the route's name for a mail, because all mails have one type.
+func (r *Route) mailOf(o Output) string {
+	if len(o.envelopes) > 0 {
+		return r.Name
+	}
+	return ""
 }
 
 // HasRelay reports whether anything but the request itself works on the outputs.

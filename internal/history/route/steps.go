@@ -25,6 +25,7 @@ type step struct {
 	owners []int
 	// isOfEachOwner is true for a relay's claim or mark of a whole batch.
 	isOfEachOwner bool
+	outbox        outboxTables
 }
 
 // Steps is what has followed from one request of a pass, in the order of time.
@@ -54,9 +55,10 @@ func (p Pass) StepsByRequest() []Steps {
 
 // steps returns those since the first request.
 func (p Pass) steps() (all []step) {
+	outbox := p.findOutboxTables()
 	for _, c := range p.Commits {
 		if len(c.Changes) > 0 {
-			all = append(all, step{at: c.At, program: cmp.Or(c.Program, faults.App), rows: c.Changes})
+			all = append(all, step{at: c.At, program: cmp.Or(c.Program, faults.App), rows: c.Changes, outbox: outbox})
 		}
 	}
 	for _, e := range eventsIn(p.Sent...) {
@@ -76,7 +78,7 @@ func (p Pass) steps() (all []step) {
 		if isInRequest && len(all[i].owners) == 0 {
 			all[i].owners = []int{begun - 1}
 			for _, row := range s.rows {
-				rowsByRequest[begun-1] = append(rowsByRequest[begun-1], withValues(row))
+				rowsByRequest[begun-1] = append(rowsByRequest[begun-1], withValues(row, outbox))
 			}
 		}
 	}
@@ -85,7 +87,7 @@ func (p Pass) steps() (all []step) {
 
 // mayBeOfRelay is true of what a thread of the app may do for an earlier request, while the next one is open.
 func (s step) mayBeOfRelay() bool {
-	return !slices.ContainsFunc(s.rows, func(row outboxrow.Change) bool { return row.Adds() || !mayHoldOutputs(row) })
+	return !slices.ContainsFunc(s.rows, func(row outboxrow.Change) bool { return row.Adds() || !s.outbox.mayHoldOutputs(row) })
 }
 
 // valuedRow is a row of a request, with the values by which a later step may name it.
@@ -96,9 +98,9 @@ type valuedRow struct {
 	outputIdentity string
 }
 
-func withValues(row outboxrow.Change) valuedRow {
+func withValues(row outboxrow.Change, outbox outboxTables) valuedRow {
 	valued := valuedRow{Change: row, values: append(keysOf(row), valuesOf(row)...)}
-	if isStoredOutput(row) {
+	if outbox.isStoredOutput(row) {
 		valued.outputIdentity = row.Identity()
 	}
 	return valued
@@ -240,11 +242,11 @@ func (s Steps) suspectAround(before []step, output step, after []step) string {
 	return ""
 }
 
-func isStoredOutput(row outboxrow.Change) bool { return row.Adds() && mayHoldOutputs(row) }
+func (s step) storesOutput() bool { return slices.ContainsFunc(s.rows, s.outbox.isStoredOutput) }
 
-func (s step) storesOutput() bool { return slices.ContainsFunc(s.rows, isStoredOutput) }
-
-func (s step) storesOnlyOutputs() bool { return len(lists.Keep(s.rows, isStoredOutput)) == len(s.rows) }
+func (s step) storesOnlyOutputs() bool {
+	return len(lists.Keep(s.rows, s.outbox.isStoredOutput)) == len(s.rows)
+}
 
 // changesRowOf reports whether the step updates or deletes a row that the earlier one has written.
 func (s step) changesRowOf(earlier step) bool {

@@ -106,3 +106,53 @@ func fromSubject(writes []write, e event, releasedAt time.Duration) []write {
 		return w.commit >= subject.commit || addsValue || e.surelyNames(w)
 	})
 }
+
+// earlierSubjects returns the writes that the event reports, if they commit before its outbox row, and it says nothing about those that
+// commit with that row. These are then a by-product, such as an entry in a search index.
+func (d *decider) earlierSubjects(e event, row write, together []write) []write {
+	earlier := lists.Keep(d.candidatesFor(e), func(w write) bool { return w.commit < row.commit })
+	if len(d.stated) > 0 || slices.ContainsFunc(together, func(w write) bool { return e.hasNewsOf(w, earlier) || payloadOf(row.Change).hasNewsOf(w, earlier) }) {
+		return nil
+	}
+	return lists.Keep(earlier, func(w write) bool {
+		// The event may tell how a call has ended, such as a payment.
+		precedesCall := slices.ContainsFunc(d.calls, func(at time.Duration) bool { return w.at <= at && at <= row.at })
+		return e.reports(w) && !precedesCall && !d.isPreparation(w, row)
+	})
+}
+
+// reports needs the row's key, and of an update one of its new values too.
+func (e event) reports(w write) bool {
+	isAbout := e.hasPrimaryKeyOf(w.Change) && e.surelyNames(w) && !w.mayRecordSending()
+	return isAbout && (w.Kind != outboxrow.Update || e.hasValueOf(w.changed))
+}
+
+// hasNewsOf reports whether the event has the row's own key, or one of its values that no earlier write has.
+func (e event) hasNewsOf(w write, earlier []write) bool {
+	return e.hasPrimaryKeyOf(w.Change) || slices.ContainsFunc(w.Row, func(c outboxrow.Column) bool {
+		isInEvent := slices.ContainsFunc(e.fields, func(f fieldrule.Field) bool {
+			return f.Value == c.Value && (len(c.Value) >= minNameLength || f.Name == c.Name)
+		})
+		mayBeNews := isInEvent && !c.IsNull && !isTime(c)
+		return mayBeNews && !slices.ContainsFunc(earlier, func(old write) bool { return old.hasValueOf(c) })
+	})
+}
+
+// hasValueOf takes a short value only in a key, or in a column of the same name.
+func (w write) hasValueOf(c outboxrow.Column) bool {
+	return slices.ContainsFunc(w.Row, func(own outboxrow.Column) bool {
+		isNoChance := len(c.Value) >= minNameLength || own.Name == c.Name || isKeyColumn(w.Change, own)
+		return isNoChance && strings.EqualFold(own.Value, c.Value)
+	})
+}
+
+// isPreparation reports whether a second copy of the request has stored its event without such a write. A retry then completes the
+// work, and the write has decided nothing.
+func (d *decider) isPreparation(w, row write) bool {
+	hasAgain := func(of write) bool {
+		return slices.ContainsFunc(d.again.Commits, func(c Commit) bool {
+			return slices.ContainsFunc(c.Changes, func(other outboxrow.Change) bool { return changeOf(other) == changeOf(of.Change) })
+		})
+	}
+	return d.again != nil && hasAgain(row) && !hasAgain(w)
+}

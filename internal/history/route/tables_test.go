@@ -61,6 +61,8 @@ func TestNamesHaveNoIDs(t *testing.T) {
 	}
 	wantEqual(t, "command", n.NameOf(manifest.Request{Run: []string{"bin/shop", "remind", "--key", "abc"}}), "shop remind")
 	wantEqual(t, "mutation", n.NameOf(manifest.Request{HTTP: "POST /q", Body: `{"query":"mutation { pay }"}`}), "POST /q pay")
+	wantEqual(t, "JSON-RPC", n.NameOf(manifest.Request{HTTP: "POST /q", Body: `{"jsonrpc":"2.0","method":"order.pay"}`}), "POST /q order.pay")
+	wantEqual(t, "a field method", n.NameOf(manifest.Request{HTTP: "POST /q", Body: `{"method":"card"}`}), "POST /q")
 	wantEqual(t, "query", n.NameOf(manifest.Request{HTTP: "POST /q", Body: `{"query":"query { pay }"}`}), "POST /q")
 }
 
@@ -102,21 +104,24 @@ func TestOnlyAConsumersOwnCommitIsItsEffect(t *testing.T) {
 	}
 }
 
-func TestARouteOwesWhatIsListed(t *testing.T) {
+func TestARouteOwesWhatIsSeenOrListedUnlessItIsWaived(t *testing.T) {
+	const mail, parcel = "mail to smtp", placed + " -> consumer insert parcels"
 	for name, c := range map[string]struct {
-		listed  []string
-		leftOut int
-		isLost  bool
+		listed, waived, want []string
+		leftOut              int
+		isLost               bool
 	}{
-		"the same":    {[]string{placed, invoiced}, 0, false},
-		"less":        {[]string{placed}, 1, false},
-		"nothing":     {[]string{}, 2, false},
-		"lost mail":   {[]string{placed, invoiced, "mail to smtp"}, 0, true},
-		"lost effect": {[]string{placed, placed + " -> consumer insert parcels"}, 1, true},
+		"the same":           {listed: []string{placed, invoiced}, want: []string{placed, invoiced}},
+		"a new effect":       {listed: []string{placed}, want: []string{placed, invoiced}},
+		"a waived effect":    {listed: []string{placed}, waived: []string{invoiced}, want: []string{placed}, leftOut: 1},
+		"a waived output":    {waived: []string{placed}, leftOut: 2},
+		"a lost mail":        {listed: []string{mail}, want: []string{placed, invoiced, mail}, isLost: true},
+		"a lost, waived one": {listed: []string{mail}, waived: []string{mail}, want: []string{placed, invoiced}},
+		"a lost effect":      {listed: []string{parcel}, want: []string{placed, invoiced, parcel}, isLost: true},
 	} {
 		r := mustLearn(t, shopLesson(1))
-		r.Owe(c.listed)
-		wantEqual(t, name, strings.Join(r.Entry().Owes, ", "), strings.Join(c.listed, ", "))
+		r.Owe(manifest.Route{Owes: c.listed, Waives: c.waived})
+		wantEqual(t, name, strings.Join(r.Entry().Owes, ", "), strings.Join(c.want, ", "))
 		wantEqual(t, name+", left out", len(r.LeftOut), c.leftOut)
 		wantEqual(t, name+", lost", r.HasLostOutput, c.isLost)
 	}

@@ -180,7 +180,7 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Fin
 	r.KeepPresumed()
 	r.UntriedRelays = r.untriedRelays
 	if r.outcome.CommandFailure = r.commandFailure(); r.outcome.CommandFailure != "" {
-		r.tell("record", "%s. Only the requests that have worked count.", r.outcome.CommandFailure)
+		r.tell("record", "%s. The requests so far are tested, but no run can pass until it succeeds.", r.outcome.CommandFailure)
 	}
 	if r.proxy != nil && r.proxy.UsedPort() != r.proxy.Port {
 		r.tell("record", "The requests went to port %d, so the service was offered there too.", r.proxy.UsedPort())

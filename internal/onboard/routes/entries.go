@@ -43,12 +43,12 @@ func Entries(found sweep.Routes) map[string]manifest.Route {
 	return entries
 }
 
-// Merge adds the routes and the outputs that the listed entries lack. An entry that owes nothing stays so, and nothing is taken away.
+// Merge adds the routes and the outputs that the listed entries lack, and do not waive. An entry that owes nothing stays so, and nothing is taken away.
 func Merge(listed, seen map[string]manifest.Route) (merged map[string]manifest.Route, hasGrown bool) {
 	merged = maps.Clone(seen)
 	for name, entry := range listed {
 		for _, line := range seen[name].Owes {
-			if len(entry.Owes) > 0 && !slices.Contains(entry.Owes, line) {
+			if len(entry.Owes) > 0 && !slices.Contains(entry.Owes, line) && !entry.IsWaived(line) {
 				entry.Owes, hasGrown = append(slices.Clip(entry.Owes), line), true
 			}
 		}

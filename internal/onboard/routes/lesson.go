@@ -36,7 +36,9 @@ type lesson struct {
 	judged *trial.Route
 	// newStates tells a payment from a cancellation at the same path, even if their events have one type.
 	newStates []string
-	outbox    []string
+	// weaknesses tells two branches apart that owe the same.
+	weaknesses string
+	outbox     []string
 	// rest is what the service has done before the request, about the earlier ones.
 	rest               route.Activity
 	isInStandingSystem bool
@@ -92,7 +94,7 @@ func (p *playback) tryUrgently(ctx context.Context, job lessonJob, failed *lesso
 	if !failed.rest.HasSentAllOf(l.Activity) {
 		return failed, nil
 	}
-	l.entry, l.Sent, l.Delivered, l.CallsByProgram = manifest.Route{}, nil, nil, nil
+	l.entry, l.weaknesses, l.Sent, l.Delivered, l.CallsByProgram = manifest.Route{}, "", nil, nil, nil
 	return l, nil
 }
 
@@ -153,7 +155,7 @@ func (p *playback) tryLessonOnce(ctx context.Context, job lessonJob, l *lesson) 
 	}
 	r, err := l.routeFor(manifest.Route{})
 	if err == nil {
-		l.entry, l.newStates, l.outbox = r.Entry(), r.NewStates(), r.Outbox
+		l.entry, l.newStates, l.outbox, l.weaknesses = r.Entry(), r.NewStates(), r.Outbox, r.Weaknesses()
 	}
 	return l, err
 }
@@ -240,6 +242,10 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 	for i, after := range o.ReadRows(ctx, l.oldRows) {
 		seen.AddOldVersion(l.oldRows[i], before[i], after)
 	}
+	doubtful := seen.DoubtfulRows()
+	for i, found := range o.ReadRows(ctx, doubtful) {
+		seen.AddReading(doubtful[i], found)
+	}
 	return seen, err
 }
 
@@ -272,6 +278,16 @@ func (l *lesson) isSilent() bool {
 	return len(l.entry.Owes)+len(l.entry.Once) == 0 && l.whyFailed == ""
 }
 
+// isEmptyFailure is true for a request that has failed in the pass, unless it has an output of its own. The pass may have taken
+// another's for it, and a refusal often depends on the moment.
+func (l *lesson) isEmptyFailure() bool {
+	outputs := l.entry.Owes
+	if l.whyFailed != "" {
+		outputs = l.kind.Outputs
+	}
+	return l.failure != "" && len(outputs) == 0
+}
+
 // linesOf returns what tells the kinds of a route apart.
 func linesOf(entry manifest.Route) []string {
 	if len(entry.Owes) > 0 {
@@ -287,7 +303,7 @@ func (l *lesson) doesAllOf(entry manifest.Route) bool {
 
 func (l *lesson) isLike(other *lesson) bool {
 	textOf := func(x *lesson) string {
-		return fmt.Sprint(x.whyFailed != "", slices.Sorted(slices.Values(slices.Concat(x.entry.Decides, linesOf(x.entry), x.newStates))))
+		return fmt.Sprint(x.whyFailed != "", x.weaknesses, slices.Sorted(slices.Values(slices.Concat(x.entry.Decides, linesOf(x.entry), x.newStates))))
 	}
 	return textOf(l) == textOf(other)
 }
@@ -301,7 +317,7 @@ func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Owe(entry.Owes)
+	r.Owe(entry)
 	return r, r.LearnResend(l.Lesson, l.request, entry)
 }
 

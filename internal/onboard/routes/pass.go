@@ -23,17 +23,18 @@ import (
 
 // These limits keep a large test suite from costing more than its one pass.
 const (
-	// maxKinds is the number of different footprints that one route is tested with. A worker's commits blur a footprint until the pass has
-	// ended, so up to maxSamples states are kept.
-	maxKinds, maxSamples = 6, 16
-	maxRoutes            = 500
+	// Only the end of the pass shows all that has followed from a request. So the states before a route's first writes are kept
+	// although they look alike, and after that those with a new outline.
+	spareSamples, maxSamples = 4, 64
+	maxRoutes                = 500
 )
 
-// sample is a request that has worked, with the state before it.
+// sample is a request with the state before it.
 type sample struct {
 	earlierRequest
 	// position counts the earlier requests.
 	position        int
+	kind            route.Kind
 	state           *trial.State
 	earlierRows     []outboxrow.Change
 	earlierRequests []earlierRequest
@@ -45,7 +46,7 @@ type answered struct {
 	// exchange is nil for a request of the manifest, which saves its values itself.
 	exchange       *har.Exchange
 	promisesCommit bool
-	// failure describes the answer if the request has not worked.
+	// failure describes the answer if the request has not worked. It has no request unless such an answer can be recognized.
 	failure string
 }
 
@@ -61,7 +62,10 @@ type playback struct {
 	isRemembered bool
 	// failureByName has the end of a sentence about each route's last failed request.
 	failureByName map[string]string
-	notes         []string
+	// commandFailure is a sentence about a test command that has failed, or "".
+	commandFailure string
+	// crowdedNames has the routes of which some kind has no sample.
+	crowdedNames []string
 	// playedNames has each route with a request that has worked.
 	playedNames []string
 }
@@ -75,11 +79,12 @@ type Player struct {
 	onFailure func(error)
 
 	// mu also guards the connection to the database.
-	mu               sync.Locker
-	failure          error
-	namer            route.Namer
-	played           []earlierRequest
-	footprintsByName map[string][]string
+	mu      sync.Locker
+	failure error
+	namer   route.Namer
+	played  []earlierRequest
+	// outlinesByName has that of each sample.
+	outlinesByName map[string][]string
 	// countAtLastRest is the length of played when the service was last given time for its work.
 	countAtLastRest int
 	isAlwaysBusy    bool
@@ -87,7 +92,7 @@ type Player struct {
 
 // NewPlayer returns a player that holds the lock while it reads the trial's database.
 func NewPlayer(live *trial.Observed, reading sync.Locker) *Player {
-	p := &Player{live: live, turn: make(chan struct{}, 1), mu: reading, footprintsByName: map[string][]string{}}
+	p := &Player{live: live, turn: make(chan struct{}, 1), mu: reading, outlinesByName: map[string][]string{}}
 	p.failureByName, p.bootTime, p.isRemembered = map[string]string{}, live.Elapsed(), true
 	return p
 }
@@ -147,15 +152,15 @@ func (p *Player) readPass(ctx context.Context) (err error) {
 	return err
 }
 
-// showRoutes leaves out a read that only does what most reads do.
 func (p *Player) showRoutes(show func(line string)) {
-	steps, background := p.whole.StepsByRequest(), route.LearnBackground(p.whole)
+	kinds := route.LearnBackground(p.whole).KindsOf(p.whole)
+	var coverage route.Coverage
 	var lines []string
 	for _, s := range p.samples {
-		if s.IsRead && background.FootprintOf(s.Call, p.whole.Activity) == "" {
+		if !s.mayHaveOutput(kinds[s.position]) || !coverage.Add(s.Name, kinds[s.position]) {
 			continue
 		}
-		own := steps[slices.Index(p.whole.Requests, s.PlayedRequest)]
+		own := kinds[s.position].Steps
 		line := s.Name + ": " + cmp.Or(own.String(), "commits nothing")
 		if suspect := own.Suspect(); suspect != "" {
 			line += " (suspect: " + suspect + ")"
@@ -176,9 +181,11 @@ func (p *Player) result() (playback, error) {
 	p.background = route.LearnBackground(p.whole)
 	p.background.IsAlwaysBusy, p.background.MachineNames, p.oldRows = p.isAlwaysBusy, machine.Names(), activity.UpdatedOldRows()
 	for i, r := range p.played {
-		p.played[i].isDurable, p.playedNames = p.background.FootprintOf(r.Call, activity) != "", lists.AppendNew(p.playedNames, r.Name)
+		if p.played[i].isDurable = p.background.FootprintOf(r.Call, activity) != ""; r.failure == "" {
+			p.playedNames = lists.AppendNew(p.playedNames, r.Name)
+		}
 	}
-	p.keepOneOfEachKind(activity)
+	p.keepOneOfEachKind()
 	return p.playback, nil
 }
 
@@ -227,7 +234,7 @@ func (p *Player) withDatabase(ctx context.Context, s *sample, use func(context.C
 
 func (p *Player) begin(ctx context.Context, s *sample, request manifest.Request, isRead bool) (err error) {
 	s.Name, s.IsRead = p.namer.NameOf(request), isRead
-	if p.footprintsByName[s.Name] == nil && !isRead {
+	if p.outlinesByName[s.Name] == nil && !isRead {
 		p.awaitPause(ctx)
 	}
 	s.state, err = p.live.SaveState(ctx)
@@ -244,53 +251,62 @@ func (p *Player) awaitPause(ctx context.Context) {
 	}
 }
 
+// end keeps a request that has failed only if it has committed or sent something.
 func (p *Player) end(ctx context.Context, s *sample) error {
 	if s.failure != "" {
 		p.failureByName[s.Name] = ", and the last one got " + s.failure
-		return nil
 	}
 	activity, err := p.live.Activity(ctx, s.SentAt, false)
+	outline, known := activity.Outline(s.Call), p.outlinesByName[s.Name]
+	if s.failure != "" && (outline == "" || len(s.request.Accepted) == 0) {
+		return err
+	}
 	for _, c := range activity.Commits {
 		p.namer.AddRows(c.Changes)
 	}
 	s.position, p.played = len(p.played), append(p.played, s.earlierRequest)
-	footprint, known := route.Background{}.FootprintOf(s.Call, activity), p.footprintsByName[s.Name]
-	if isPlainRead := s.IsRead && footprint == ""; isPlainRead || slices.Contains(known, footprint) {
+	isPlainRead, mayBeSpare := s.IsRead && outline == "", !s.IsRead && len(known) < spareSamples
+	if isAlike := !mayBeSpare && slices.Contains(known, outline); isPlainRead || isAlike || len(known) == maxSamples {
 		return err
 	}
-	if len(known) == maxSamples {
-		p.noteUntestedKinds(s.Name)
-		return err
-	}
-	p.samples, p.footprintsByName[s.Name] = append(p.samples, s), append(known, footprint)
-	if len(p.footprintsByName) > maxRoutes {
+	p.samples, p.outlinesByName[s.Name] = append(p.samples, s), append(known, outline)
+	if len(p.outlinesByName) > maxRoutes {
 		return &trial.TargetError{Stage: target.StageManifest, What: fmt.Sprintf("the requests have more than %d routes", maxRoutes), Mend: "give each part of your tests a manifest of its own"}
 	}
 	return err
 }
 
-func (p *Player) keepOneOfEachKind(activity route.Activity) {
+// mayHaveOutput is false for a read that only does what most reads do, and for a failure after which nothing was sent.
+func (e earlierRequest) mayHaveOutput(k route.Kind) bool {
+	if e.failure != "" {
+		return k.HasOutput
+	}
+	return !e.IsRead || k.Commits != "" || len(k.Outputs) > 0
+}
+
+func (p *Player) keepOneOfEachKind() {
 	var rows []outboxrow.Change
 	var kept []*sample
-	commits, kindsByName := activity.Commits, map[string][]string{}
+	var coverage route.Coverage
+	commits, kinds := p.whole.Commits, p.background.KindsOf(p.whole)
 	for _, s := range p.samples {
 		for ; len(commits) > 0 && commits[0].At < s.SentAt; commits = commits[1:] {
 			rows = append(rows, commits[0].Changes...)
 		}
-		footprint := p.background.FootprintOf(s.Call, activity)
-		if s.IsRead && footprint == "" || slices.Contains(kindsByName[s.Name], footprint) {
-			continue
-		}
-		if kindsByName[s.Name] = append(kindsByName[s.Name], footprint); len(kindsByName[s.Name]) > maxKinds {
-			p.noteUntestedKinds(s.Name)
+		if s.kind = kinds[s.position]; !s.mayHaveOutput(s.kind) || !coverage.Add(s.routeAndOutcome(), s.kind) {
 			continue
 		}
 		s.earlierRows, s.earlierRequests = slices.Clip(rows), p.played[:s.position]
-		s.isDurable, kept = footprint != "", append(kept, s)
+		s.isDurable, kept = p.played[s.position].isDurable, append(kept, s)
 	}
 	p.samples = kept
+	for i, r := range p.played {
+		isFull := len(p.outlinesByName[r.Name]) == maxSamples
+		if isFull && r.mayHaveOutput(kinds[i]) && !coverage.HasCommitsOf(r.routeAndOutcome(), kinds[i]) {
+			p.crowdedNames = lists.AppendNew(p.crowdedNames, r.Name)
+		}
+	}
 }
 
-func (p *Player) noteUntestedKinds(name string) {
-	p.notes = lists.AppendNew(p.notes, name+" commits in many ways, and only the first ones are tested.")
-}
+// routeAndOutcome keeps a failure from standing in for a request that has worked, because its lesson may be dropped.
+func (e earlierRequest) routeAndOutcome() string { return fmt.Sprint(e.Name, " ", e.failure == "") }

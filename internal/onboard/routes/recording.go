@@ -30,9 +30,7 @@ func (rec Recording) Routes(ctx context.Context, r *sweep.Run, sc scenario.Scena
 	for _, s := range p.samples {
 		s.state = s.state.WithKeysMoved(rec.OldServerByNew())
 	}
-	if rec.CommandFailure != "" {
-		p.notes = append(p.notes, rec.CommandFailure+", and only the requests that worked are tested.")
-	}
+	p.commandFailure = rec.CommandFailure
 	pass, err := p.result()
 	if err != nil {
 		return sweep.Routes{}, err

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -96,9 +95,8 @@ func learnFrom(ctx context.Context, pass *playback, r *sweep.Run, sc scenario.Sc
 }
 
 func (p *playback) namesOfSuspects() (names []string) {
-	steps := p.whole.StepsByRequest()
 	for _, s := range p.samples {
-		if steps[slices.Index(p.whole.Requests, s.PlayedRequest)].Suspect() != "" {
+		if s.kind.Steps.Suspect() != "" {
 			names = lists.AppendNew(names, s.Name)
 		}
 	}
@@ -125,7 +123,7 @@ func (f *finder) learnRest(ctx context.Context, r *sweep.Run, sc scenario.Scenar
 			return f.found, err
 		}
 	} else if sc.Route == "" {
-		f.addMissing()
+		f.accountForPass()
 	}
 	placed, _ := sc.Orders()
 	if needsOrder := sc.Route == "" || len(placed) > 1; needsOrder && manifest.HasOnlyRoutes(r.Target.Manifest) {
@@ -145,7 +143,7 @@ func baseName(name string) string {
 func (f *finder) nameRoutes() {
 	var names []string
 	kindsByName := map[string][]*lesson{}
-	for _, l := range f.lessons {
+	for _, l := range lists.Keep(f.lessons, func(l *lesson) bool { return !l.isEmptyFailure() }) {
 		if kindsByName[l.Name] == nil {
 			names = append(names, l.Name)
 		}
@@ -186,7 +184,7 @@ func namesOfKinds(base string, kinds []*lesson, listed map[string]manifest.Route
 }
 
 func (f *finder) add(name string, l *lesson) {
-	entry := f.run.Target.Routes[name]
+	entry := manifest.EntryOfRoute(f.run.Target.Manifest, name)
 	leaveOut := func(why string) {
 		f.found.Unjudged = append(f.found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: why})
 	}
@@ -204,7 +202,7 @@ func (f *finder) add(name string, l *lesson) {
 		leaveOut(err.Error())
 	case r.Resend != nil:
 		f.addJudged(name, l, r)
-	case l.hasLostFootprint() && !l.IsRead && len(f.unexplainedTypes()) > 0: // by itself, the footprint may have been a worker's
+	case l.hasLostFootprint() && !l.IsRead && len(f.unexplained()) > 0: // by itself, the footprint may have been a worker's
 		leaveOut("when it was sent again to new processes, it got the same status and committed nothing")
 	case len(r.Outputs) == 0 && len(r.LeftOut) > 0:
 		f.found.Notes = append(f.found.Notes, name+" is not tested, because it has only "+r.LeftOut[0]+".")
@@ -212,7 +210,7 @@ func (f *finder) add(name string, l *lesson) {
 		if name == l.Name && !l.IsRead {
 			f.found.Silent = append(f.found.Silent, name)
 		}
-	case !r.CanFail() && !r.HasLostOutput:
+	case !r.CanFail() && !r.FailsWithoutFault():
 		f.found.Notes = append(f.found.Notes, name+" sends "+r.Outputs[0].Type+" and commits nothing, so no crash can make the two disagree.")
 	default:
 		f.addJudged(name, l, r)
@@ -230,46 +228,6 @@ func (f *finder) addJudged(name string, l *lesson, r *route.Route) {
 	isSuspect := slices.Contains(f.suspectNames, l.Name) || l.isSuspect() // in the pass, other requests may have blurred its steps
 	l.judged = &trial.Route{Route: r, State: l.stateAtRest, Session: l.session, Logins: l.logins, IsUrgent: l.isUrgent, IsSuspect: isSuspect}
 	f.found.Judged = append(f.found.Judged, l.judged)
-}
-
-// addMissing names what the manifest or the pass has, and no route.
-func (f *finder) addMissing() {
-	found := &f.found
-	for _, name := range slices.Sorted(maps.Keys(f.run.Target.Routes)) {
-		isFound := slices.ContainsFunc(found.Judged, func(r *trial.Route) bool { return r.Name == name }) ||
-			slices.ContainsFunc(found.Unjudged, func(u sweep.UnjudgedRoute) bool { return u.Name == name })
-		if entry := f.run.Target.Routes[name]; !isFound && isTested(entry) {
-			found.Unjudged = append(found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: f.whyMissing(name)})
-		}
-	}
-	for _, eventType := range f.unexplainedTypes() {
-		found.Notes = append(found.Notes, "The service also sent "+eventType+", which no judged route owes, so it is not tested.")
-	}
-	if found.Notes = append(found.Notes, f.notes...); len(found.Judged)+len(found.Unjudged) == 0 && manifest.HasOnlyRoutes(f.run.Target.Manifest) {
-		found.Doubts = append(found.Doubts, "no request has led to a message, a call or a mail that can be judged")
-		for _, name := range slices.Sorted(maps.Keys(f.failureByName)) {
-			found.Doubts = append(found.Doubts, name+" has failed"+f.failureByName[name])
-		}
-	}
-}
-
-func isTested(entry manifest.Route) bool {
-	isResent := len(entry.Once) > 0 && !entry.IsTurnedOff() && entry.Key != manifest.NoKey
-	return len(entry.Owes) > 0 || isResent
-}
-
-func (f *finder) whyMissing(name string) string {
-	if slices.Contains(f.found.Silent, name) {
-		return "it no longer has a key, or any effect of its key once"
-	}
-	return "no such request has worked" + f.failureByName[baseName(name)]
-}
-
-// unexplainedTypes returns the messages of the pass that no lesson has shown.
-func (f *finder) unexplainedTypes() []string {
-	return lists.Keep(f.background.Types(), func(eventType string) bool {
-		return !slices.ContainsFunc(f.lessons, func(l *lesson) bool { return l.HasSent(eventType) })
-	})
 }
 
 // findOrder looks for one route that can be repeated, or tries only the named one.

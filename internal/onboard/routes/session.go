@@ -18,7 +18,7 @@ import (
 // maxSessionRequests limits what each trial sends before its own request.
 const maxSessionRequests = 12
 
-// earlierRequest is a request of the pass that has worked.
+// earlierRequest is a request of the pass that has worked, or has left a trace.
 type earlierRequest struct {
 	route.PlayedRequest
 	answered
@@ -39,6 +39,9 @@ type clientSession struct {
 func sessionOf(request manifest.Request, earlier []earlierRequest) clientSession {
 	all, values, isAdjacent := []manifest.Request{request}, map[string]string{}, true
 	for i, e := range slices.Backward(earlier) {
+		if e.failure != "" {
+			continue
+		}
 		e.request.Save, e.request.Once = maps.Clone(e.request.Save), manifest.OncePerCustomer
 		isNeeded := e.supply(all, fmt.Sprint("answer", i), values)
 		isAdjacent = isAdjacent && (e.IsRead || !e.isDurable)

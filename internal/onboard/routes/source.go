@@ -87,7 +87,7 @@ func (s source) runCommand(ctx context.Context, app service) error {
 	case <-command.Done():
 	}
 	if state := command.State(); state.Code != 0 {
-		app.player.notes = append(app.player.notes, fmt.Sprintf("%s has failed (%v), and only the requests that worked are tested. It ended with: %s", s.Requests.Run[0], state, &output))
+		app.player.commandFailure = fmt.Sprintf("%s has failed (%v) with: %s", s.Requests.Run[0], state, &output)
 	}
 	return nil
 }

@@ -133,7 +133,7 @@ func (svc *Service) TakeRoutes(requests manifest.Requests, routes map[string]man
 		return
 	}
 	svc.Draft.Note(RoutesKey, "Each route owes what followed from it without a fault, once the change that decides has committed. "+
-		"Take out a line that may get lost by design. A route that is not listed is learned by each run.")
+		"Move a line that may get lost by design to the key waives. Each run also tests the routes and the outputs that are not listed.")
 }
 
 // NoteGuessedKey tells the reader of the manifest how to confirm a route's key, or to deny it.

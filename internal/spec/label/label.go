@@ -45,6 +45,8 @@ const (
 	Commit             Label = "commit"
 	Rollback           Label = "rollback"
 	RollbackTo         Label = "rollback to"
+	Savepoint          Label = "savepoint"
+	Release            Label = "release"
 	PrepareTransaction Label = "prepare transaction"
 	CommitPrepared     Label = "commit prepared"
 	RollbackPrepared   Label = "rollback prepared"

@@ -78,7 +78,7 @@ func (l Label) MayOutliveRollback() bool {
 
 // StaysInTransaction reports whether the statement is of a kind that a rollback undoes.
 func (l Label) StaysInTransaction() bool {
-	return slices.Contains([]Label{Select, Insert, Update, Delete, "savepoint", "release"}, l.verb())
+	return slices.Contains([]Label{Select, Insert, Update, Delete, Savepoint, Release}, l.verb())
 }
 
 // OpensTransaction reports whether the request begins a transaction block.
@@ -129,4 +129,10 @@ func (l Label) ReadsSlotBySQL() bool { return l.contains("pg_logical_slot") }
 // AdvancesSlotBySQL reports whether the request calls a function that moves the position of a replication slot.
 func (l Label) AdvancesSlotBySQL() bool {
 	return l.contains("pg_replication_slot_advance") || l.contains("pg_logical_slot_get_")
+}
+
+// ReadsOwnTable reports whether the request selects from a table of the service, and not from the catalog or a function.
+func (l Label) ReadsOwnTable() bool {
+	isOfServer := l.ReadsCatalog() || l.contains("()")
+	return l.Kind() == KindSelect && l.WithoutIdle().HasObject() && !isOfServer
 }

@@ -23,6 +23,8 @@ type Requests struct {
 	File string `yaml:"file,omitempty"`
 	// Send lists them.
 	Send []Request `yaml:"send,omitempty"`
+	// Waives is like [Route.Waives] for all routes, and for what the service does without any of them.
+	Waives []string `json:",omitempty" yaml:"waives,omitempty"`
 }
 
 // Route is what the manifest says about one kind of request. A run learns each key that is left out.
@@ -35,10 +37,25 @@ type Route struct {
 	Key string `yaml:"key,omitempty"`
 	// Once has the effects that all copies of the request together may have only once, as lines of a footprint.
 	Once []string `yaml:"once,omitempty"`
+	// Waives has the lines of Owes and Once that are not tested, although the route has them. An output takes its effects with it.
+	Waives []string `json:",omitempty" yaml:"waives,omitempty"`
 }
 
 // IsTurnedOff reports whether the manifest keeps the route from being tested, with an empty list of what it owes.
 func (r Route) IsTurnedOff() bool { return r.Owes != nil && len(r.Owes) == 0 }
+
+// IsWaived takes a line of [Route.Owes] or [Route.Once].
+func (r Route) IsWaived(line string) bool {
+	output, _, _ := strings.Cut(line, owedThen)
+	return slices.Contains(r.Waives, line) || slices.Contains(r.Waives, output)
+}
+
+// EntryOfRoute returns what the manifest says about the named route, with the waivers for all routes. It needs the key requests.
+func EntryOfRoute(m Manifest, name string) Route {
+	entry := m.Routes[name]
+	entry.Waives = slices.Concat(entry.Waives, m.Requests.Waives)
+	return entry
+}
 
 // NoKey says that each copy of a request is a new one.
 const NoKey = "none"
