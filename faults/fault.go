@@ -79,6 +79,8 @@ type Fault struct {
 	LosesSlots bool `json:"loses_slots,omitempty"`
 	// OneConnection is an option of a hang. Only the connection of its point hangs, and the link's other connections work.
 	OneConnection bool `json:"one_connection,omitempty"`
+	// Replica is the host and the port of a lag, as the service dials them.
+	Replica string `json:"replica,omitempty"`
 	// Elapse is the time that an elapse fault lets pass.
 	Elapse time.Duration `json:"elapse,omitempty"`
 }
@@ -100,7 +102,8 @@ func (f Fault) Points() (points []Point) {
 func (f Fault) Keeps() bool {
 	// A stop fault holds the message back, so that the instance receives SIGTERM in the middle of a call.
 	stopsAtWork := f.Do == Stop && f.On.Role == "" && f.At != nil && f.At.Moment != After
-	return f.Do == Hold || f.Later > 0 || stopsAtWork
+	keepsByKind := f.Do == Hold || f.Do.Traits().KeepsItsMessage
+	return keepsByKind || f.Later > 0 || stopsAtWork
 }
 
 // mayComeLater reports whether the fault's kind and point allow [Fault.Later].
@@ -243,5 +246,5 @@ func (f Fault) Validate() error {
 			bad("drop %s: only messages of the faulted instance %s can be dropped with it", p, f.Instance())
 		}
 	}
-	return errors.Join(append(errs, f.validateRefusal(), f.validateServerOptions(), f.validateSpan(), f.validateOneConnection())...)
+	return errors.Join(append(errs, f.validateRefusal(), f.validateServerOptions(), f.validateSpan(), f.validateOneConnection(), f.validateOwnPoint())...)
 }

@@ -25,6 +25,12 @@ const (
 	Pause Kind = "pause"
 	// Stop ends an instance as a deployment does: with SIGTERM, and with SIGKILL if the instance does not exit in time.
 	Stop Kind = "stop"
+	// KillChild sends SIGKILL only to the forked worker that has the connection of the fault's point. Its master lives on.
+	KillChild Kind = "kill-child"
+	// HangUp closes the client's connection to the app, which may cancel the request.
+	HangUp Kind = "hangup"
+	// Lag makes the database at [Fault.Replica] show the state from before the request, for [Fault.For].
+	Lag Kind = "lag"
 	// Refuse makes the server answer a request with the error in [Fault.With].
 	Refuse Kind = "refuse"
 	// RestartServer ends the server in [Fault.Server], and starts it again on the same data.
@@ -56,6 +62,8 @@ type Traits struct {
 	OnlyReorders bool
 	// NeedsRefusal is true if the server answers the fault's own request, with the error in [Fault.With].
 	NeedsRefusal bool
+	// KeepsItsMessage is true if the message of the fault's own point waits at the proxy until the fault has had its effect.
+	KeepsItsMessage bool
 	// Slow is true if a trial with this kind of fault always takes seconds to run.
 	Slow bool
 	// Default is true if outboxtest injects this kind of fault when the user does not choose any kinds.
@@ -112,6 +120,12 @@ func allTraits() []Traits {
 			About: "The instance gets SIGSTOP, and SIGCONT when its leases have expired"},
 		{Kind: Stop, ActsOn: AProcess, EndsProcess: true, Slow: true, Default: true,
 			About: "The instance gets SIGTERM, and SIGKILL if it does not exit in time"},
+		{Kind: KillChild, ActsOn: AProcess, KeepsItsMessage: true, Default: true,
+			About: "The forked worker that has the connection gets SIGKILL, and its master lives on. The message is dropped"},
+		{Kind: HangUp, ActsOn: AProcess, KeepsItsMessage: true, Default: true,
+			About: "The client of the app closes its connection. The message waits until the app has noticed that"},
+		{Kind: Lag, ActsOn: AProcess, KeepsItsMessage: true, For: Required, Default: true,
+			About: "A second address of the database shows the rows from before the request, as a replica that lags"},
 		{Kind: Refuse, ActsOn: ALink, For: Optional, NeedsRefusal: true, Default: true, Random: true,
 			About: "The server answers the request with an error of its own: once, for a time, or for the life of the connection"},
 		{Kind: RestartServer, ActsOn: AServer, For: Optional, InterruptsServer: true, Slow: true,

@@ -10,10 +10,10 @@ func TestKindsByTrait(t *testing.T) {
 		condition func(Traits) bool
 		want      []Kind
 	}{
-		"on a process": {func(t Traits) bool { return t.ActsOn == AProcess }, []Kind{Kill, Pause, Stop}},
+		"on a process": {func(t Traits) bool { return t.ActsOn == AProcess }, []Kind{Kill, Pause, Stop, KillChild, HangUp, Lag}},
 		"on a link":    {func(t Traits) bool { return t.ActsOn == ALink }, []Kind{Cut, Hang, Hold, Silence, Refuse}},
 		"on a server":  {func(t Traits) bool { return t.ActsOn == AServer }, []Kind{RestartServer, Failover, Elapse}},
-		"by default":   {func(t Traits) bool { return t.Default }, []Kind{Kill, Cut, Hold, Silence, Pause, Stop, Refuse}},
+		"by default":   {func(t Traits) bool { return t.Default }, []Kind{Kill, Cut, Hold, Silence, Pause, Stop, KillChild, HangUp, Lag, Refuse}},
 		"at random":    {func(t Traits) bool { return t.Random }, []Kind{Kill, Cut, Hang, Refuse}},
 		"incomplete":   {func(t Traits) bool { return t.About == "" || t.ActsOn == 0 }, nil},
 	} {

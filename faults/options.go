@@ -3,6 +3,7 @@ package faults
 import (
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"time"
 )
@@ -85,6 +86,8 @@ func (f Fault) Action() string {
 		return fmt.Sprintf("%s %v", f.Do, f.Elapse)
 	case f.Server != "":
 		return fmt.Sprintf("%s %s", f.Do, f.Server)
+	case f.Replica != "":
+		return fmt.Sprintf("%s %s", f.Do, f.Replica)
 	case f.On.Role != "":
 		return fmt.Sprintf("%s %s", f.Do, f.targetText())
 	}
@@ -107,6 +110,8 @@ func (f *Fault) setObject(object string) (err error) {
 		if f.Elapse, err = time.ParseDuration(object); err != nil {
 			return fmt.Errorf("%q is not a time: want elapse 10m, or elapse 168h for a week", object)
 		}
+	case f.Do == Lag:
+		f.Replica = object
 	case f.Do.Traits().ActsOn == AServer:
 		if f.Server = ServerNamed(object); f.Server != Postgres && f.Server != Broker {
 			return fmt.Errorf("%q is not a server: use postgres or broker", object)
@@ -190,6 +195,22 @@ func (f Fault) validateOneConnection() error {
 		return fmt.Errorf("one connection belongs to hang, not to %s", f.Do)
 	case f.At == nil || f.On.Role != "":
 		return errors.New("a hang of one connection hits the connection of its own point, so it needs a point, and names no other link")
+	}
+	return nil
+}
+
+func (f Fault) validateOwnPoint() error {
+	_, _, notAddress := net.SplitHostPort(f.Replica)
+	switch {
+	case f.Do == Lag && notAddress != nil:
+		return errors.New("lag needs the address at which the service dials its replica, such as lag localhost:5433")
+	case f.Do != Lag && f.Replica != "":
+		return fmt.Errorf("a replica belongs to lag, not to %s", f.Do)
+	case !f.Do.Traits().KeepsItsMessage:
+	case f.At == nil || f.On.Role != "" || f.At.Moment == After:
+		return fmt.Errorf("%s keeps back the message of its own point, so it needs a point with the moment before or unanswered, and names no instance", f.Do)
+	case f.Do == HangUp && !f.At.Link.Is(App):
+		return errors.New("only the app has a client that can hang up: use a point of the app")
 	}
 	return nil
 }

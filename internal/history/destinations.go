@@ -151,3 +151,15 @@ func narrowReading(l Ledger) *Ledger {
 	}
 	return &l
 }
+
+// RefusalOfMail returns the trial's only fault, if that has made a mail server refuse a mail, and otherwise nil.
+func (v *View) RefusalOfMail() *Event {
+	if len(v.Faults) != 1 || v.Faults[0].Kind != faults.Refuse || v.Faults[0].Fired == nil {
+		return nil
+	}
+	at := ExactServerOf(v.Faults[0].On)
+	if at.Base() != faults.Broker || !brokers.Of(DestinationAt(v.Trial, at).Kind).TakesMail {
+		return nil
+	}
+	return v.Faults[0].Fired
+}

@@ -413,6 +413,10 @@ type Drain struct {
 	Requeued string `json:"requeued,omitempty"`
 	// Looping is the instance whose crash loop ended the wait.
 	Looping string `json:"looping,omitempty"`
+	// Pools names the consumers that have had forked workers, with spaces between them. Only a route's fault-free trial looks.
+	Pools string `json:"pools,omitempty"`
+	// Replicas has in the same way the addresses of the database at which the service has only read.
+	Replicas string `json:"replicas,omitempty"`
 	// AtLimit means that the wait has taken all the real time that a trial may take.
 	AtLimit bool `json:"at_limit,omitempty"`
 	// Decided is the point of the history at which the harness stopped waiting. It is nil after a crash loop, and in

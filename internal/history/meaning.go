@@ -174,3 +174,14 @@ func (v *View) WhyFaultMissed(f *Fault) string {
 	}
 	return ""
 }
+
+// HasDropped reports whether a held message like that of the point has been dropped.
+func HasDropped(h []Event, p faults.Point) bool {
+	return slices.ContainsFunc(h, func(e Event) bool {
+		if e.Wire == nil || e.Wire.What != WireDropped || label.Of(e.Wire.Label).WithoutIdle() != label.Of(p.Label).WithoutIdle() {
+			return false
+		}
+		link, err := faults.ParseLink(e.Wire.Link)
+		return err == nil && p.Link.Matches(link)
+	})
+}

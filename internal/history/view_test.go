@@ -56,3 +56,21 @@ func TestViewSortsEventsBySubject(t *testing.T) {
 		t.Errorf("readings: %v", v.Readings(LedgerLog))
 	}
 }
+
+func TestOnlyTheDropOfTheNamedMessageCounts(t *testing.T) {
+	p := faults.Point{Link: faults.Relay.Instance(faults.Any).To(faults.Broker), Label: "publish"}
+	for want, wires := range map[bool][]Wire{
+		true: {{Link: "relay.1/broker", What: WireDropped, Label: "publish"}},
+		false: {
+			{Link: "relay.0/broker", What: WireRequest, Label: "publish"},
+			{Link: "relay.0/broker", What: WireDropped, Label: "ping"},
+			{Link: "app.0/broker", What: WireDropped, Label: "publish"},
+		},
+	} {
+		for _, w := range wires {
+			if got := HasDropped([]Event{{Wire: &w}}, p); got != want {
+				t.Errorf("%+v: got %t", w, got)
+			}
+		}
+	}
+}

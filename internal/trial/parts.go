@@ -165,6 +165,9 @@ func (t *trial) createRemainingComponents(j *Job) {
 		Board: t.proxyBoard, Instances: g, Health: t.health, Recorder: t.recorder, BackendMonitor: t.connections, WorkloadProgress: progress,
 		Stack: l.Stack, DB: t.db, Stream: t.stream,
 	})
+	if t.route != nil {
+		t.nemesis.CopyState = t.copyState
+	}
 	t.drain = drain.New(drain.Config{
 		Limits: t.limits, PublisherRole: l.PublisherRole(), Probe: t.prober.Probe, ReadLeases: t.prober.Leases.Read, OnWait: t.options.OnWait, OnWork: t.options.OnWork,
 		ShouldSkipWaitBetweenSteps: progress.ShouldSkipNextWait, Board: t.proxyBoard, Stream: t.stream, Instances: g, Health: t.health, Recorder: t.recorder,

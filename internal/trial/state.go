@@ -148,6 +148,20 @@ func (t *trial) restoreState(ctx context.Context) error {
 	return errors.Join(t.restoreSlots(ctx, s.slots), t.launcher.RestoreFiles(s.files), t.launcher.RestoreKeys(ctx, t.instances, s.keys))
 }
 
+// copyState returns a new database with the rows of the trial's state. The caller must drop it unless it is nil, also after an error.
+func (t *trial) copyState(ctx context.Context) (database.Database, error) {
+	s := t.options.State
+	addresses, err := t.launcher.NewAddressReplacer(t.instances, s.addresses)
+	if err != nil {
+		return nil, err
+	}
+	db, err := t.launcher.Stack.Database.NewDatabase(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return db, s.contentByOwner[db.Owner()].WithReplaced(addresses).Restore(ctx, database.Of(db, db.Owner()))
+}
+
 // restoreSlots moves each slot past the restored rows, so that its reader does not take them for new ones.
 func (t *trial) restoreSlots(ctx context.Context, slots []database.LogicalSlot) error {
 	db, ok := t.db.(database.Slotted)

@@ -13,6 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -226,8 +227,20 @@ func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) 
 		return false, err
 	}
 	t.isAtRest = IsAtRest(result, complete, t.prober.HasRestarted)
+	if t.route != nil && !t.limits.HasFaults {
+		result.Pools, result.Replicas = strings.Join(t.consumersWithPool(), " "), strings.Join(t.instances.Replicas(), " ")
+	}
 	t.recordDrain(result)
 	return complete, t.readAlarmAfterDrain(ctx, complete)
+}
+
+func (t *trial) consumersWithPool() (instances []string) {
+	for _, in := range t.instances.WithRole(faults.Consumer) {
+		if len(proc.ForkedWorkers(in.LocalPIDs())) > 0 {
+			instances = append(instances, in.ID.String())
+		}
+	}
+	return instances
 }
 
 // IsAtRest reports whether the last wait has shown that the target has nothing left to do. After a probe's restart, no process

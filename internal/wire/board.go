@@ -65,6 +65,7 @@ type Board struct {
 	mu                 sync.Mutex // guards the fields below, and every link and connection
 	closed             bool
 	faultTimersStarted bool
+	useByAddress       map[string]AddressUse
 	connCount          int
 	arrivalCount       int // see [SkipRoom.Arrivals]
 	stateChangeSignal  chan struct{}

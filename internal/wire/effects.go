@@ -141,6 +141,21 @@ func (b *Board) CloseKilledInstanceConns(i faults.Instance, linger bool) {
 	b.notifyChange()
 }
 
+// CloseKilledChildConn drops the message that a fault keeps back, together with its connection, and ends that fault. The instance's
+// other connections may belong to processes that still run.
+func (b *Board) CloseKilledChildConn(faultIndex int) {
+	b.mu.Lock()
+	f := b.faults[faultIndex]
+	for c := range f.link.conns {
+		if c.id == f.firingReport.ConnID && !c.isBroken {
+			c.clientKilled = true
+			c.breakConnection()
+		}
+	}
+	b.mu.Unlock()
+	b.Heal(faultIndex)
+}
+
 // CloseLingeringConns closes the server's side of the connections that CloseKilledInstanceConns left open.
 func (b *Board) CloseLingeringConns(i faults.Instance) {
 	b.mu.Lock()

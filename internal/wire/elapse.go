@@ -26,9 +26,9 @@ func (b *Board) MarkElapsed(index int) {
 	b.notifyChange()
 }
 
-// MarkNotElapsed makes an elapse count as not fired, because the time could not be moved. For isImpossible, see
+// MarkNotFired makes a fault count as not fired, because it could not have its effect. For isImpossible, see
 // [Status.IsImpossible].
-func (b *Board) MarkNotElapsed(index int, why string, isImpossible bool) {
+func (b *Board) MarkNotFired(index int, why string, isImpossible bool) {
 	b.Heal(index)
 	b.mu.Lock()
 	defer b.mu.Unlock()

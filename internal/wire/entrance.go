@@ -13,12 +13,15 @@ import (
 
 // Entrance is a proxy without a listener. It serves an instance whose connections are accepted elsewhere, such as in its
 // network namespace. The proxy gets the instance's own sockets, so every fault acts on them as it does behind a listener.
-type Entrance struct{ link *link }
+type Entrance struct {
+	link   *link
+	dialed string
+}
 
 // NewEntrance adds a link to the Board. The parameter addr is the host:port at which the instance reaches the proxy.
 func (b *Board) NewEntrance(name faults.Link, addr, upstream string, protocol Protocol) (Entrance, error) {
 	l, err := b.addLink(name, addr, upstream, protocol)
-	return Entrance{l}, err
+	return Entrance{link: l}, err
 }
 
 // Replace leads the later connections to another kind of server.
@@ -47,6 +50,7 @@ type handedConn struct {
 	client       net.Conn
 	server       io.ReadWriteCloser
 	serverSocket *net.TCPConn // nil for a connection of [Entrance.Join]
+	dialed       string       // that of [Entrance.DialedAt]
 }
 
 func (h handedConn) close() { _, _ = h.client.Close(), h.server.Close() }
@@ -79,7 +83,7 @@ func (e Entrance) Admit(client net.Conn, firstBytes []byte, wrap func(server net
 	if wrap != nil {
 		server = wrap(socket)
 	}
-	l.startHandedConn(&handedConn{client, server, socket.(*net.TCPConn)}, firstBytes, upstream)
+	l.startHandedConn(&handedConn{client, server, socket.(*net.TCPConn), e.dialed}, firstBytes, upstream)
 }
 
 // Join puts the proxy between two ends that the harness itself holds, and closes both in the end. The link's codec must

@@ -94,7 +94,7 @@ func (f *armedFault) fire(c *conn, m *numberedEvent) bool {
 	if c != nil {
 		pointLink = c.link.name
 		f.firingReport.ConnID, f.firingReport.Label, f.firingReport.RequestNumber = c.id, m.label, m.number.onLink
-		f.firingReport.ExchangeID = m.event.Exchange
+		f.firingReport.ExchangeID, f.firingReport.ClientPort = m.event.Exchange, c.clientPort()
 		if target.Role == "" {
 			target = pointLink
 		} else if target.Index == faults.Any {

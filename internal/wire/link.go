@@ -88,7 +88,7 @@ func (l *link) listen() (err error) {
 		for {
 			switch client, err := l.listener.Accept(); {
 			case err == nil:
-				Entrance{l}.Admit(client, nil, nil) // one at a time, so that the connections keep their order
+				Entrance{link: l}.Admit(client, nil, nil) // one at a time, so that the connections keep their order
 			case errors.Is(err, net.ErrClosed):
 				return
 			default: // a lack of file descriptors lasts until another connection ends

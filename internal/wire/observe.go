@@ -53,6 +53,8 @@ type FiredFault struct {
 	ExchangeID    uint64
 	Label         string
 	RequestNumber int
+	// ClientPort is the port from which the client has made that connection, or 0.
+	ClientPort int
 	// SilencedConnsWithoutHeartbeat is the number of silenced connections whose client will never be told that the connection is dead.
 	SilencedConnsWithoutHeartbeat int
 }
@@ -60,7 +62,9 @@ type FiredFault struct {
 // notifyObserver passes one observation to Options.OnObservation. The caller must hold Board.mu.
 func (c *conn) notifyObserver(what string, m *numberedEvent) {
 	b := c.board
-	b.notifyChange()
+	if b.notifyChange(); what == Reply && m != nil {
+		c.noteUseOfAddress(m)
+	}
 	if b.options.OnObservation == nil || c.isOfEarlierTrial {
 		return
 	}

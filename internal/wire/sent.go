@@ -28,15 +28,21 @@ func (h *connDirection) reportSent(w *queuedFrame, e frame.Event) {
 	if c.board.options.OnSent == nil {
 		return
 	}
-	var port int
-	if addr, ok := c.handed.client.RemoteAddr().(*net.TCPAddr); ok {
-		port = addr.Port
-	}
 	end := min(h.queuedBytes, len(h.buffer))
 	tail := h.buffer[end-min(end, w.bytesLeftToForward, tailBytes) : end]
-	sent := Sent{Link: c.link.name, ConnID: c.id, ExchangeID: e.Exchange, Label: e.Label, ClientPort: port, Tail: bytes.Clone(tail)}
+	sent := Sent{Link: c.link.name, ConnID: c.id, ExchangeID: e.Exchange, Label: e.Label, ClientPort: c.clientPort(), Tail: bytes.Clone(tail)}
 	if plain := c.tlsEnd(); plain != nil {
 		sent.EncryptedTail = plain.EncryptedTail(c.clientBytes.received - uint64(len(h.buffer)-end))
 	}
 	c.board.options.OnSent(sent)
+}
+
+func (c *conn) clientPort() int {
+	if c.handed == nil {
+		return 0
+	}
+	if addr, ok := c.handed.client.RemoteAddr().(*net.TCPAddr); ok {
+		return addr.Port
+	}
+	return 0
 }

@@ -44,7 +44,8 @@ func (r Result) mayHaveInjected(kind faults.Kind) bool {
 	}
 	return slices.ContainsFunc(r.Matrix, func(row Row) bool {
 		return slices.ContainsFunc(row.Cells, func(c Cell) bool {
-			return (c.Status == Exercised || c.Status == Violated) && strings.HasPrefix(c.Fault, string(kind))
+			action, _, _ := strings.Cut(c.Fault, ",")
+			return (c.Status == Exercised || c.Status == Violated) && strings.HasPrefix(action+" ", string(kind)+" ")
 		})
 	})
 }

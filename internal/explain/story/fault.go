@@ -43,6 +43,12 @@ func describeFault(f *history.Fault, v *history.View) string {
 		return "had its timestamps moved back, as if " + formatDuration(plan.Elapse) + " had passed"
 	case faults.Failover:
 		return describeFailover(plan)
+	case faults.KillChild:
+		return "lost the child process that was at work, and lived on"
+	case faults.Lag:
+		return fmt.Sprintf("committed what the replica at %s lacked for %v", plan.Replica, plan.For)
+	case faults.HangUp:
+		return "saw its client hang up"
 	case faults.Pause:
 		return "was paused"
 	case faults.Stop:

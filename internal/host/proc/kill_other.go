@@ -97,3 +97,9 @@ func (Worker) IsReplaced() bool { return false }
 
 // StopMasters does nothing.
 func StopMasters([]Worker) (resume func()) { return func() {} }
+
+// WorkerWithPort finds none here.
+func WorkerWithPort([]int, int) (_ Worker, isFound bool) { return Worker{}, false }
+
+// Kill does nothing.
+func (Worker) Kill() error { return nil }

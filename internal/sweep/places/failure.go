@@ -167,7 +167,10 @@ func (f failure) addFault(steps []eventpath.Step, places []report.Place) {
 	if i < 0 || f.fault.On.Role != "" {
 		return
 	}
-	what := map[faults.Kind]string{faults.Kill: "was killed", faults.Cut: "lost its connection", faults.Stop: "was told to stop"}[f.fault.Do]
+	what := map[faults.Kind]string{
+		faults.Kill: "was killed", faults.Cut: "lost its connection", faults.Stop: "was told to stop",
+		faults.KillChild: "lost its child process", faults.HangUp: "saw its client hang up",
+	}[f.fault.Do]
 	switch role := f.hit.Process().Base(); {
 	case f.fault.Do == faults.Refuse:
 		places[i].Then = fmt.Sprintf("%q got the error %s", f.hit.SentLabel(), f.fault.With)

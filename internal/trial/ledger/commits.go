@@ -161,6 +161,7 @@ func (c *CommitLog) Record(ctx context.Context, ledgers *Reader) (err error) {
 	if rows.compareWith(ledgers.finalEvents, ledgers.EventReader.Format.HasSchema(), view, &reading); view.Excuses.HasPoison() || view.Trial.WatchesAlarm() {
 		reading.RowEnds = rows.ends(view)
 	}
+	reading.Mismatches = append(c.findStaleEvent(ledgers.finalEvents, view), reading.Mismatches...)
 	c.Recorder.AddLedger(reading)
 	return c.noteOutboxChanges(ctx, rows, view, ledgers.Notes)
 }

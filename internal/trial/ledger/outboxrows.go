@@ -180,3 +180,20 @@ func (o outboxRows) versionsByOrder() map[string][]outboxrow.Change {
 	}
 	return versions
 }
+
+// findStaleEvent looks only after a lag. A sender that has repeated its event with the new value has repaired it.
+func (c *CommitLog) findStaleEvent(events []storedEvent, view *history.View) []history.Mismatch {
+	if c.Route == nil || !slices.ContainsFunc(view.Faults, func(f history.FaultRecord) bool { return f.Kind == faults.Lag }) {
+		return nil
+	}
+	hasLater := map[string]bool{}
+	for _, e := range slices.Backward(events) {
+		mismatch, isStale := c.Route.Route.StaleValueIn(manifest.Message{Header: e.header, Body: e.body}, e.Type)
+		if isStale && !hasLater[e.Type] {
+			mismatch.Order, mismatch.EventID = e.token, e.EventID
+			return []history.Mismatch{mismatch}
+		}
+		hasLater[e.Type] = true
+	}
+	return nil
+}

@@ -157,7 +157,7 @@ func (k *timekeeper) settleElapse(ctx context.Context, elapse wire.FiredFault, r
 	n, err := k.nemesis, result.err
 	switch isImpossible := errors.Is(err, database.ErrTimeIsFixed); {
 	case isImpossible, errors.Is(err, database.ErrTablesLocked):
-		n.Board.MarkNotElapsed(elapse.FaultIndex, err.Error(), isImpossible)
+		n.Board.MarkNotFired(elapse.FaultIndex, err.Error(), isImpossible)
 	case err != nil && ctx.Err() == nil:
 		n.Health.Fail(fmt.Errorf("%s: %w", elapse.Fault.Action(), err))
 	case err == nil && elapse.Fault.IsDuringPrevious():

@@ -48,6 +48,12 @@ func (n *Nemesis) inject(ctx context.Context, f wire.FiredFault) {
 		n.backgroundTasks.Go(func() { n.pauseProcess(ctx, f, in) })
 	case faults.Stop:
 		n.backgroundTasks.Go(func() { n.stopAndRestart(ctx, f, in) })
+	case faults.KillChild:
+		n.backgroundTasks.Go(func() { n.killChild(f, in) })
+	case faults.Lag:
+		n.backgroundTasks.Go(func() { n.lag(ctx, f) })
+	case faults.HangUp:
+		n.backgroundTasks.Go(func() { n.hangUp(ctx, f, in) })
 	case faults.Kill:
 		if f.Fault.Later == 0 {
 			n.killAndRestart(ctx, f, in)

@@ -36,6 +36,8 @@ type Config struct {
 	IsAlarmAwaited func() bool
 	// FailOver promotes the standby of PostgreSQL.
 	FailOver func(context.Context, wire.FiredFault) error
+	// CopyState returns a new database with the rows from before the route's request. It is nil in a trial of orders.
+	CopyState func(context.Context) (database.Database, error)
 	// PassTime is like [database.Clock.PassTime], and also returns the columns whose times it could not move.
 	PassTime func(ctx context.Context, by, patience time.Duration) (unmoved []string, err error)
 
@@ -121,6 +123,13 @@ func (n *Nemesis) run(ctx context.Context) {
 // OnFaultFired records that a fault has fired, and queues the fault for injection. [wire.Board] calls this method while
 // it holds its mutex, before the fault has any visible effect.
 func (n *Nemesis) OnFaultFired(f wire.FiredFault) {
+	if !f.Fault.Do.Traits().KeepsItsMessage { // such a fault first looks whether it can have its effect
+		n.recordFaultStart(f)
+	}
+	n.firedFaults <- f
+}
+
+func (n *Nemesis) recordFaultStart(f wire.FiredFault) {
 	h := n.Health
 	h.mu.Lock()
 	h.activeFaultByIndex[f.FaultIndex], h.anyFaultFired = f.Fault, true
@@ -129,7 +138,6 @@ func (n *Nemesis) OnFaultFired(f wire.FiredFault) {
 		n.WorkloadProgress.SkipNextWait()
 	}
 	n.recordFaultEvent(f, properties.Fault{What: history.FaultFired, Conn: f.ConnID, Exchange: f.ExchangeID, Unaware: f.SilencedConnsWithoutHeartbeat})
-	n.firedFaults <- f
 }
 
 // OnHoldReleased records that a proxy has ended a hold fault. [wire.Board] calls this method while it holds its mutex.

@@ -63,5 +63,16 @@ func (s *Skipper) checkWorkers() {
 	}
 }
 
+// ForgetWorkers must precede the kill of one, whose replacement is then not blamed on a step. The skipper may be nil.
+func (s *Skipper) ForgetWorkers() {
+	if s == nil {
+		return
+	}
+	s.turn.Lock()
+	defer s.turn.Unlock()
+	s.checkWorkers()
+	s.workers = nil
+}
+
 // HasLostWorker reports whether a long step may have made a master replace its worker. The trial must then be executed again.
 func (s *Skipper) HasLostWorker() bool { return s != nil && s.hasLostWorker.Load() }

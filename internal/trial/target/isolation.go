@@ -46,6 +46,7 @@ type isolation struct {
 	dialApp       func(context.Context) (net.Conn, error) // nil unless the instance may call the app
 	namespace     *isolate.Namespace                      // nil until open
 	dialed        dialedDatabases
+	lagging       atomic.Pointer[StaleCopy] // nil unless a replica lags
 	destinations  []isolate.Destination
 	// furtherEntrances has one for each of the destinations.
 	furtherEntrances map[faults.Server]wire.Entrance
@@ -118,7 +119,7 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 	routes.HandOver = func(at isolate.Attempt, client net.Conn, firstBytes []byte, answers *isolate.Answers) {
 		entrance, logIn := s.entrances[faults.Broker], toBroker
 		if at.LedTo == isolate.LedToDatabase {
-			entrance, logIn = s.entrances[faults.Postgres], func(server net.Conn) io.ReadWriteCloser { return toDatabase(at, server) }
+			entrance, logIn = s.entrances[faults.Postgres].DialedAt(at.Addr()), func(server net.Conn) io.ReadWriteCloser { return toDatabase(at, server) }
 		}
 		entrance.Admit(client, firstBytes, followed(logIn, answers))
 	}

@@ -29,6 +29,11 @@ func (s *isolation) databaseLogin(ctx context.Context, a manifest.DatabaseAddres
 	}
 	sessionFor, err := s.sessions(ctx, a)
 	return func(at isolate.Attempt, server net.Conn) io.ReadWriteCloser {
+		account := account
+		if stale := s.lagging.Load(); stale != nil && stale.Addr == at.Addr() {
+			account.Database = stale.Database
+			stale.WasDialed.Store(true)
+		}
 		return login.Postgres(account, func(user, database string) login.Session {
 			s.dialed.add(at, database)
 			return sessionFor(user, database)

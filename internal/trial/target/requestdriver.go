@@ -43,6 +43,8 @@ type requestDriver struct {
 	mu           sync.Mutex
 	closed       bool
 	runningCalls sync.WaitGroup
+	// connByCall has the connection on which each running call has sent its latest request.
+	connByCall sync.Map
 }
 
 func newRequestDriver(ctx context.Context, requests *appRequests, in *Instance) *requestDriver {
@@ -110,6 +112,7 @@ func (c *requestCall) Send(op string, o scenario.Order) <-chan Answer {
 	d.openCalls.Add(1)
 	d.runningCalls.Go(func() {
 		defer c.Discard()
+		defer d.connByCall.Delete(c)
 		a := c.sendRequests(op, o)
 		d.openCalls.Add(-1)
 		ch <- a
@@ -118,11 +121,33 @@ func (c *requestCall) Send(op string, o scenario.Order) <-chan Answer {
 }
 
 // dial returns the connection that Open made, and after that a new one each time.
-func (c *requestCall) dial(ctx context.Context) (net.Conn, error) {
-	if conn := c.takeConn(); conn != nil {
-		return conn, nil
+func (c *requestCall) dial(ctx context.Context) (conn net.Conn, err error) {
+	if conn = c.takeConn(); conn == nil {
+		conn, err = c.driver.instance.dial(ctx)
 	}
-	return c.driver.instance.dial(ctx)
+	if err == nil {
+		c.driver.connByCall.Store(c, conn)
+	}
+	return conn, err
+}
+
+// HasNetworkClient reports whether the harness itself connects to the app for its orders.
+func (in *Instance) HasNetworkClient() bool {
+	if in.Spec.PipeStdin || !in.group.requests.placesOrders() {
+		return false
+	}
+	requests := in.group.requests.requestsForOperation(history.OpPlace)
+	return len(requests) > 0 && requests[len(requests)-1].Kind() != manifest.RequestCommand
+}
+
+// HangUp closes the connections of the calls that the app has not answered yet. Their outcome is unknown.
+func (in *Instance) HangUp() {
+	driver, _ := in.Driver()
+	if d, takesRequests := driver.(*requestDriver); takesRequests {
+		for _, conn := range d.connByCall.Range {
+			_ = conn.(net.Conn).Close() // the answer may have come meanwhile
+		}
+	}
 }
 
 // sendRequests sends the requests of an operation, and stops at the first one that fails.
