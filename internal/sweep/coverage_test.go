@@ -127,7 +127,8 @@ func TestThePlanIsOfTheTargetAndTheOptions(t *testing.T) {
 	}
 	plain := digest(func(*targets.Target, *Options) {})
 	if plain != digest(func(_ *targets.Target, o *Options) {
-		o.Seed, o.TrialsPerBoot, o.Faults = 9, 7, []faults.Kind{faults.Cut, faults.Hold, faults.Kill, faults.Pause, faults.Refuse, faults.Silence, faults.Stop}
+		o.Seed, o.TrialsPerBoot = 9, 7
+		o.Faults = []faults.Kind{faults.Cut, faults.HangUp, faults.Hold, faults.Kill, faults.KillChild, faults.Lag, faults.Pause, faults.Refuse, faults.Silence, faults.Stop}
 	}) {
 		t.Error("the plan follows what does not decide the cells")
 	}

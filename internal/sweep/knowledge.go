@@ -23,6 +23,9 @@ func (r *Run) newQuestion(s scenario.Scenario, p gate.Purpose, given trial.Optio
 		s.CountOnlyEvents = r.Target.Event.ExcludesMessages() || s.Route != ""
 	}
 	use, needsNewApp := r.memories.of(s.Route, r.SystemUse())
+	if route := r.routeOf(s); route != nil && len(s.Operations()) > 0 && len(s.Faults) > 0 { // its cache must fit the saved state
+		needsNewApp = needsNewApp || route.Resend.MayKeepRolledBack()
+	}
 	expectsViolation := func() bool { return r.Findings.ExpectsViolation(s, p == gate.ForExploring) }
 	// A relay often gives up, and a long outage costs more than a boot. So its first trial must be able to prove that.
 	mayHaveToProve := slices.ContainsFunc(s.Faults, plan.IsLongBrokerOutage) && !expectsViolation()

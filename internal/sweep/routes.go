@@ -162,8 +162,8 @@ func (r *Run) runsOf(route *trial.Route) []plan.Run {
 
 func shapeOf(r *trial.Route) plan.RouteShape {
 	return plan.RouteShape{
-		Name: r.Name, HasOutputs: len(r.Outputs) > 0 && (r.CanFail() || r.HasLostOutput), Key: r.KeyKind(),
-		HasCalls: r.Resend.HasCalls(), HasAmount: r.Resend.HasAmount(), NeedsRetry: r.NeedsRetry(),
+		Name: r.Name, HasOutputs: len(r.Outputs) > 0 && (r.CanFail() || r.FailsWithoutFault()), Key: r.KeyKind(),
+		HasCalls: r.Resend.HasCalls(), HasAmount: r.Resend.HasAmount(), NeedsRetry: r.NeedsRetry(), MayKeepRolledBack: r.Resend.MayKeepRolledBack(),
 	}
 }
 
@@ -184,6 +184,23 @@ func (r *Run) routesForRelays() (names []string) {
 	for _, route := range r.routes.Judged {
 		if !isTested[route.Relay()] && route.HasRelay() {
 			names, isTested[route.Relay()] = append(names, route.Name), true
+		}
+	}
+	return names
+}
+
+// routesForHandlers returns one route for each handler that neither the orders nor [Run.routesForRelays] reach.
+func (r *Run) routesForHandlers() (names []string) {
+	forRelays, isTested := r.routesForRelays(), map[string]bool{}
+	isFullyTested := func(x *trial.Route) bool {
+		return slices.Contains(forRelays, x.Name) || x == r.routes.lead && r.hasOrder()
+	}
+	for _, route := range slices.Concat(lists.Keep(r.routes.Judged, isFullyTested), r.routes.Judged) {
+		for _, handler := range route.Handlers() {
+			if !isTested[handler] && !isFullyTested(route) {
+				names = lists.AppendNew(names, route.Name)
+			}
+			isTested[handler] = true
 		}
 	}
 	return names
@@ -215,7 +232,7 @@ func (r *Run) whyRunIsLeftOut(run plan.Run, t triage.Trial, err error) string {
 	case err != nil || t.InfraErr != nil:
 	case t.Judgement.Verdict == properties.UnknownResult:
 		return "without any fault, " + cmp.Or(triage.FirstReasons(t), t.WhyUnknown())
-	case route.HasLostOutput, plan.IsResendRun(run.Name):
+	case route.FailsWithoutFault(), plan.IsResendRun(run.Name):
 	case isRouteRun, run.Name == plan.RunStepwise && !route.CountsPending: // without an outbox, a repeat may owe less by design
 		return describeOtherFootprint(t.Judgement)
 	}

@@ -122,6 +122,9 @@ func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t tri
 		s.setCellStatus(c, report.NotApplicable, t.WhyFaultIsImpossible())
 		return nil
 	case t.HasLeakedFault(): // neither the timing nor another recovery excuses that
+	case t.Judgement.Verdict == properties.Pass && t.HasMissedDrop(c.Fault):
+		s.setCellStatus(c, report.NotApplicable, plan.ReasonDependsOnTiming)
+		return nil
 	case !failed && c.IsSecondFault && !(t.AllFaultsFired() && t.AllHoldsEndedAsPlanned()):
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonDifferentRecovery)
 		return nil

@@ -173,7 +173,8 @@ func (r *Run) planOptions() plan.Options {
 		Faults: r.Options.Faults, PointFilter: r.Options.PointFilter, HasSingleOrder: r.Options.Orders == 1, OmitsAlikeCells: r.Options.TrialsPerBoot != 1,
 		AutoCommitInterval: r.Servers.AutoCommitInterval, LeaseByRole: leases, HarnessWritesOrders: len(r.Target.App.SQL) > 0,
 		Broker: r.Servers.Broker, CannotSilence: r.Servers.CannotSilence, Quick: r.Options.Quick,
-		HasOwnConsumer: !r.Target.HasBuiltinConsumer(), FailedBefore: r.failedBefore, RoutesForRelays: r.routesForRelays(), RouteByName: r.routeShapes(),
+		HasOwnConsumer: !r.Target.HasBuiltinConsumer(), FailedBefore: r.failedBefore,
+		RoutesForRelays: r.routesForRelays(), RoutesForHandlers: r.routesForHandlers(), RouteByName: r.routeShapes(),
 	}
 }
 

@@ -61,7 +61,7 @@ func warningPhrase(property string) string {
 	case properties.OthersNotHeldUp:
 		return "let one destination hold up another"
 	case properties.OthersGetNoDuplicates:
-		return "sent the retries for one destination to another"
+		return "repeated what had arrived, after a failure elsewhere"
 	}
 	return "violated an unclaimed property"
 }

@@ -87,7 +87,7 @@ func causeRules(c causeChecks) []causeRule {
 	jobs := jobChecks{c.publisher, c.consumer}
 	return slices.Concat(resentChecks{c.app.trace}.causeRules(), jobs.rulesFirst(), c.app.rulesOfRoutes(), c.operation.rulesFirst(), failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), repeatChecks{c.rows}.causeRules(), receiverChecks{c.app.trace}.causeRules(c.database.Noun),
 		callChecks{settlementChecks{c.consumer}}.causeRules(), transactionChecks{c.app, c.publisher, c.consumer}.causeRules(), generalRules(c), c.setup.rulesLast(), sagaChecks{c.app.trace}.causeRules(),
-		settlementChecks{c.consumer}.causeRules(), unpublishedChecks{c.publisher}.causeRules(c.database.Noun), duplicateChecks{c.rows}.causeRules(), c.app.directSendRules(), rulesForOtherDestinations(), jobs.rulesLast())
+		settlementChecks{c.consumer}.causeRules(), unpublishedChecks{c.publisher}.causeRules(c.database.Noun), duplicateChecks{c.rows}.causeRules(), c.app.directSendRules(), rulesForOtherDestinations(c.app.trace), jobs.rulesLast())
 }
 
 // generalRules returns the rules for any trial, in the order in which they are tried. Each check requires complete evidence,

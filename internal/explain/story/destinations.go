@@ -74,12 +74,14 @@ func (p publisherChecks) countOutboxRows() (count int) {
 	return count
 }
 
-// rulesForOtherDestinations need no check, because each violation shows its cause.
-func rulesForOtherDestinations() []causeRule {
+// rulesForOtherDestinations need hardly a check, because each violation shows its cause.
+func rulesForOtherDestinations(t *orderTrace) []causeRule {
 	always := func() bool { return true }
 	return []causeRule{
 		{properties.OthersNotHeldUp, always, Cause{"destinations-wait-in-line", "The publisher does not serve a healthy destination while another one fails.",
 			"Give each destination rows or a worker of its own, and go on with the others after a failure."}},
+		{properties.OthersGetNoDuplicates, func() bool { return t.whole.RefusalOfMail() != nil }, Cause{"batch-sent-again",
+			"One failed mail makes the sender forget that the earlier ones of its batch have gone out.", "Commit the mark of each mail before you send the next one."}},
 		{properties.OthersGetNoDuplicates, always, Cause{"retry-to-all-destinations", "After a failure at one destination, the publisher sends the event to the others again.",
 			"Record each destination's acknowledgement, and retry only where it is missing."}},
 		{properties.ReachesAQueue, always, Cause{"no-queue-for-event", "No queue of the service or the manifest gets the event.",

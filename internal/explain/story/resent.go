@@ -28,6 +28,8 @@ func (c resentChecks) causeRules() (rules []causeRule) {
 		history.AppliedAfterFault: {"effect-without-its-key", "The first attempt leaves an effect, and nothing that keeps the retry from repeating it.", storeKey},
 		history.AppliedByWorker: {"job-applied-again", "The request comes once, and its work is done again after the fault.",
 			"Mark the job as done in the same transaction as its effect."},
+		history.KeptAfterRollback: {"memory-outlives-rollback", "The app keeps a value from a transaction that was rolled back, and the next request builds on it.",
+			"Fill a cache only after the commit, or empty it after each failure. Or let the statement itself add to the stored amount."},
 		history.ServedWithoutWork: {"served-before-work", "The sender gets a success, so it does not try again, and nothing else finishes the work.",
 			"Answer with an error unless the work has committed, or is stored as a job that is retried."},
 		history.RetrySkipped: retrySkippedCause(),
@@ -134,7 +136,7 @@ func (c resentChecks) whyOnlyWarning() string {
 	r, bug := c.trace.whole.Resent(), c.trace.whole.FindResentBug()
 	switch isDoubtful := slices.Contains(r.Doubtful, bug.Effects[0]); {
 	case isDoubtful:
-		return "This is a warning, because it may be so by design. If it is, take that line out of the route's key once."
+		return "This is a warning, because it may be so by design. If it is, list that line under the route's key waives."
 	case bug.IsMissing() && r.KeyKind == history.SureKey, bug.Kind == history.ServedWithoutWork:
 		return "This is a warning, because the answers may have told the sender that the work is not done."
 	case r.KeyKind == history.GuessedKey:

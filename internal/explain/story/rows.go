@@ -44,6 +44,8 @@ func (c rowChecks) causeRules() []causeRule {
 			"Publish the payload as the text that was stored, without parsing it. Or write large integers and decimals as strings."}},
 		{matches, isAltered(history.AlterationShifted), Cause{"time-zone-lost", "A time is off by the offset of a time zone, so its zone was dropped or replaced between the row and the event.",
 			"Publish the payload as the text that was stored. Or keep the offset with every time, and convert to UTC before you format it."}},
+		{matches, isAltered(history.AlterationStale), Cause{"filled-from-replica", "The event is filled from a replica that lacks its change, so the new state is never announced.",
+			"Store the values in the outbox row, or read them from the primary. Or wait until the replica has the row's version."}},
 		{matches, isAltered(history.AlterationOther), Cause{"value-changed", "A value of the row is replaced or damaged before the event is published.",
 			"Publish the payload as the text that was stored. If the relay changes the value on purpose, give the new value another key."}},
 	}

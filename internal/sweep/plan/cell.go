@@ -123,10 +123,5 @@ func (c Cell) MayBeOfDriver() bool {
 	if !c.MayNotRecur || c.Fault.Do != faults.Cut {
 		return false
 	}
-	return !readsOwnTable(label.Of(c.Fault.At.Label))
-}
-
-func readsOwnTable(l label.Label) bool {
-	isOfServer := l.ReadsCatalog() || strings.Contains(string(l), "()")
-	return l.Kind() == label.KindSelect && l.WithoutIdle().HasObject() && !isOfServer
+	return !label.Of(c.Fault.At.Label).ReadsOwnTable()
 }

@@ -12,9 +12,11 @@ import (
 
 // Options say which cells the user wants, and what the planner must know about the target.
 type Options struct {
-	// RoutesForRelays are the routes that also get the faults of their relay, and those that all handlers of a consumer share.
+	// RoutesForRelays are the routes that also get the faults of their relay, and those of their handlers.
 	RoutesForRelays []string
-	RouteByName     map[string]RouteShape
+	// RoutesForHandlers are the others with a handler of their own, which gets its outages and its SIGTERM.
+	RoutesForHandlers []string
+	RouteByName       map[string]RouteShape
 	// Quick replaces the cells of the whole sweep with those of the quick plan.
 	Quick bool
 	// Faults are the kinds of fault; nil means [DefaultFaults].

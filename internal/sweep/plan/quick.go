@@ -26,7 +26,7 @@ const (
 
 // QuickFaults returns the kinds of fault that the quick plan has.
 func QuickFaults() []faults.Kind {
-	return []faults.Kind{faults.Kill, faults.Cut, faults.Refuse, faults.Stop}
+	return []faults.Kind{faults.Kill, faults.Cut, faults.Refuse, faults.Stop, faults.KillChild, faults.HangUp, faults.Lag}
 }
 
 // quickPlan returns the quick plan's cells for one run. The argument whole is the whole sweep's plan for that run.
@@ -214,7 +214,7 @@ func (r *parsedRun) readsOfFirstOrderOnly() history.Exchanges {
 		countBySeries[seriesOf(e)]++
 	}
 	return lists.Keep(r.exchanges, func(e *history.Exchange) bool {
-		return countBySeries[seriesOf(e)] == 1 && r.stepOf(e) == 0 && readsOwnTable(e.Label)
+		return countBySeries[seriesOf(e)] == 1 && r.stepOf(e) == 0 && e.Label.ReadsOwnTable()
 	})
 }
 

@@ -33,17 +33,19 @@ type RouteShape struct {
 	HasCalls bool
 	// HasAmount means that the request moves a number, such as a balance.
 	HasAmount bool
+	// MayKeepRolledBack means that a request without a key moves an amount, which a rollback must not leave in the app's memory.
+	MayKeepRolledBack bool
 	// NeedsRetry means that no fault may hit the request, unless the sender then tries again.
 	NeedsRetry bool
 }
 
 // RunsOfRoute returns the fault-free runs of a route. A request without a key may create a second order, so only its calls
-// are worth a retry.
+// and its amounts are worth a retry.
 func RunsOfRoute(s TargetShape, r RouteShape) (runs []Run) {
 	if r.HasOutputs {
 		runs = append(runs, RouteRun(s, r.Name))
 	}
-	if r.Key.IsSent() || r.HasCalls {
+	if r.Key.IsSent() || r.HasCalls || r.MayKeepRolledBack {
 		runs = append(runs, resendRun(s, r.Name, sentAgain))
 	}
 	if r.Key == "" || !s.CanRunTwoApps {
@@ -94,7 +96,12 @@ func resendPlan(rec Recording, o Options) RunPlan {
 	o.HasSingleOrder, o.OmitsAlikeCells = true, false
 	run, shape := parseForOptions(rec, o), o.RouteByName[rec.Run.Scenario.Route]
 	d, exchanges := newCellBuilder(run, o), run.exchangesOfFirstCopy(shape)
-	if !shape.Key.IsSent() { // until its first call, the request has done nothing that a second order would not do too
+	if commit := exchanges.Last(func(e *history.Exchange) bool { return e.CommitsWork }); shape.MayKeepRolledBack && commit != nil {
+		d.addQuickCut(commit, faults.Before)
+	}
+	if !shape.Key.IsSent() && !shape.HasCalls {
+		exchanges = nil
+	} else if !shape.Key.IsSent() { // until its first call, the request has done nothing that a second order would not do too
 		exchanges = exchanges[max(0, slices.IndexFunc(exchanges, (*history.Exchange).IsPublish)):]
 	}
 	if exchanges = firstAndLastOfEachSeries(exchanges); o.Quick {

@@ -65,6 +65,9 @@ func routePlan(rec Recording, o Options) RunPlan {
 	} else {
 		cells = slices.DeleteFunc(cells, func(c Cell) bool { return c.Rank == rankLikely }) // the relay's claim
 	}
+	if slices.Contains(o.RoutesForHandlers, rec.Run.Scenario.Route) {
+		cells = append(cells, cellsOfHandlers(stepwise, o)...)
+	}
 	if o.RouteByName[rec.Run.Scenario.Route].NeedsRetry {
 		cells = slices.DeleteFunc(cells, run.hitsRequest)
 	}
@@ -98,6 +101,10 @@ func ownCellsOfRoute(run *parsedRun, o Options) []Cell {
 	} else {
 		d.addAppCells(slices.Concat(ofRequest, publishes, ofHandlers))
 	}
+	d.addHangUps(ofRequest, publishes)
+	d.addKillsOfChildren(ofHandlers)
+	d.addLags(ofRequest)
+	d.addRefusalOfLastMail(publishes)
 	d.replaceNeedlessKills()
 	d.markCellsThatMayNotRecur(d.cells)
 	return d.cells

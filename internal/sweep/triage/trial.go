@@ -67,10 +67,15 @@ func (t Trial) firedFaultIndexes() map[int]bool {
 	return fired
 }
 
+// HasMissedDrop reports whether the fault has fired before a message that it was to drop had come.
+func (t Trial) HasMissedDrop(f faults.Fault) bool {
+	return slices.ContainsFunc(f.Drop, func(p faults.Point) bool { return !history.HasDropped(t.History, p) }) && t.AllFaultsFired()
+}
+
 // HasLeakedFault reports whether a proxy has forwarded traffic that a fault should have stopped.
 func (t Trial) HasLeakedFault() bool {
 	return slices.ContainsFunc(history.NewView(t.History).Faults, func(f history.FaultRecord) bool {
-		return f.Fired != nil && f.NotFired != nil && f.Kind != faults.Elapse
+		return f.Fired != nil && f.NotFired != nil && !slices.Contains([]faults.Kind{faults.Elapse, faults.Lag}, f.Kind)
 	})
 }
 

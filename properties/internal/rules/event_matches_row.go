@@ -16,7 +16,8 @@ func eventMatchesRow() Rule {
 		Description: "A value that the outbox row and the event's JSON body have under the same key is the same. The row comes from the database's log. " +
 			"Values are compared by their meaning, so a number may become a string, and a time may change its format or lose precision. A key such " +
 			"as id, type, status or created_at may mean something else in an envelope, so it counts only if its number was rounded or its time was " +
-			"shifted by a time zone. The violation is a warning, unless the manifest claims the property.",
+			"shifted by a time zone. After a replica has lagged, the event of a route must not have the value that its request has replaced. " +
+			"The violation is a warning, unless the manifest claims the property.",
 		MayNotApply: true,
 		Warns:       true,
 		NeedsBroker: true,
@@ -31,6 +32,9 @@ func judgeEventsAgainstRows(f *facts.Facts) (r Finding) {
 	}
 	for _, m := range reading.Mismatches {
 		summary := fmt.Sprintf("the event of %s has another value for %s than its outbox row", m.Order, m.Key)
+		if m.How == history.AlterationStale {
+			summary = fmt.Sprintf("the event of %s has the %s that its row had before the request", m.Order, m.Key)
+		}
 		r.addViolation(Violation{Summary: summary, Order: m.Order, EventID: m.EventID}, func() []string {
 			return evidence.Lines(f, m.Order, m.EventID, []string{
 				fmt.Sprintf("the row in %s has %s under %s", cmp.Or(m.Table, "the log of "+f.Database.Noun), m.InRow, m.Key),

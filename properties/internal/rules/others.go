@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties/internal/evidence"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
@@ -32,7 +34,8 @@ func othersGetNoDuplicates() Rule {
 	return Rule{
 		Name: OthersGetNoDuplicates,
 		Description: "A retry for one of several destinations is not sent to the others. It is a violation if a healthy destination gets the " +
-			"same event at least three times after the outage of another has begun. The violation is a warning, unless the manifest claims the property.",
+			"same event at least three times after the outage of another has begun, or if one refused mail makes its sender repeat a mail that was " +
+			"accepted before. The violation is a warning, unless the manifest claims the property.",
 		MayNotApply:          true,
 		Warns:                true,
 		IsForEachDestination: true,
@@ -83,7 +86,7 @@ func judgeDuplicatesOfOthers(f *facts.Facts) (r Finding) {
 	const minCopies = 3 // a lease that ends by chance explains a second copy
 	outage, away, ok := outageElsewhere(f)
 	if !ok {
-		return Finding{NotApplicable: true}
+		return judgeMailsBeforeRefusal(f)
 	}
 	for _, event := range f.Log.Events() {
 		copiesByRoute := map[string][]*history.Exchange{}
@@ -100,6 +103,27 @@ func judgeDuplicatesOfOthers(f *facts.Facts) (r Finding) {
 				})
 				break
 			}
+		}
+	}
+	return r
+}
+
+// judgeMailsBeforeRefusal is only about mails, because a person reads each copy. The sender has had the acknowledgement of the earlier
+// ones, and has lost neither its process nor its database.
+func judgeMailsBeforeRefusal(f *facts.Facts) (r Finding) {
+	refusal := f.History.RefusalOfMail()
+	if refusal == nil || history.ExactServerOf(refusal.Fault.On) != cmp.Or(f.Trial.Focus, faults.Broker) {
+		return Finding{NotApplicable: true}
+	}
+	for _, event := range f.Log.Events() {
+		copies := lists.Keep(f.Traffic.PublishesOf(event.OrderToken), func(x *history.Exchange) bool { return x.Succeeded() && x.HasEvent(event.EventID) })
+		wasAccepted := len(copies) > 0 && copies[0].ReplyDelivered() && copies[0].Reply.Seq < refusal.Seq
+		if wasAccepted && copies[len(copies)-1].First.Seq > refusal.Seq {
+			summary := fmt.Sprintf("%s had accepted a mail of %s, and got it again after it had refused another", f.Noun.The(), event.OrderToken)
+			r.addViolation(Violation{Summary: summary, Order: event.OrderToken, EventID: event.EventID}, func() []string {
+				return evidence.Lines(f, "", "", nil, copies...)
+			})
+			break
 		}
 	}
 	return r

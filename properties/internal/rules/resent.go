@@ -61,6 +61,7 @@ func describeResentBug(bug history.ResentBug) string {
 		history.AppliedInRace:       "two copies of the request came at once, and both committed %s",
 		history.AppliedAfterFault:   "the request's retry repeated %s",
 		history.AppliedByWorker:     "the request was sent once, and %s was repeated",
+		history.KeptAfterRollback:   "a request was rolled back, and the next one stored its %s too",
 		history.ServedWithoutWork:   "the request was answered with a success, and %s never happened",
 		history.RetrySkipped:        "the request's retry was answered with a success, and %s never happened",
 		history.RetryRefused:        "the request's retries were refused for over an hour, and %s never happened",
