@@ -221,3 +221,16 @@ func TestAnEventWithTheValueFromBeforeItsChangeIsStale(t *testing.T) {
 		wantEqual(t, value, isStale, want)
 	}
 }
+
+func TestAQuickRelayInTheAppMakesNoSecondKind(t *testing.T) {
+	weaknessesOf := func(sentAt time.Duration, isMarked bool) string {
+		l := lessonOfSteps(rowOf(outboxrow.Insert, "t1", "1001", "c1", "no"), `{"id":1001}`)
+		if l.Sent[0].At = sentAt; isMarked {
+			l.Commits = append(l.Commits, commitOf(sentAt+1, faults.App, rowOf(outboxrow.Update, "t1", "1001", "c1", "yes")))
+		}
+		return mustLearn(t, withBackground(l)).Weaknesses()
+	}
+	for isMarked, isAlike := range map[bool]bool{true: true, false: false} {
+		wantEqual(t, fmt.Sprint("marked: ", isMarked), weaknessesOf(1, isMarked) == weaknessesOf(2*time.Second, true), isAlike)
+	}
+}

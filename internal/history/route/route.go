@@ -178,10 +178,11 @@ func (r *Route) Entry() (entry manifest.Route) {
 func (r *Route) FailsWithoutFault() bool { return r.HasLostOutput || r.HasGhost }
 
 // Weaknesses returns the same text for two routes that differ in no way that matters to a crash, if they owe the same for the same change.
+// It leaves out [Output.IsDirect], because a relay inside the app may be done before the answer by chance.
 func (r *Route) Weaknesses() string {
 	var parts []string
 	for _, o := range r.Outputs {
-		parts = append(parts, fmt.Sprint(o.Type, o.IsDirect, o.IsEarly, o.isStoredApart, slices.Contains(r.Unstored, o.Type)))
+		parts = append(parts, fmt.Sprint(o.Type, o.IsEarly, o.isStoredApart, slices.Contains(r.Unstored, o.Type)))
 	}
 	return fmt.Sprint(slices.Sorted(slices.Values(parts)), r.HasGhost)
 }

@@ -19,7 +19,11 @@ func (f *finder) accountForPass() {
 	for _, name := range slices.Sorted(maps.Keys(f.run.Target.Routes)) {
 		isFound := slices.ContainsFunc(found.Judged, func(r *trial.Route) bool { return r.Name == name }) ||
 			slices.ContainsFunc(found.Unjudged, func(u sweep.UnjudgedRoute) bool { return u.Name == name })
-		if !isFound && isTested(manifest.EntryOfRoute(f.run.Target.Manifest, name)) {
+		// A branch that has been fixed may now be just like another.
+		isMerged := slices.ContainsFunc(f.lessons, func(l *lesson) bool {
+			return l.judged != nil && l.Name == baseName(name) && l.doesAllOf(f.run.Target.Routes[name])
+		})
+		if !isFound && !isMerged && isTested(manifest.EntryOfRoute(f.run.Target.Manifest, name)) {
 			found.Unjudged = append(found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: f.whyMissing(name)})
 		}
 	}
