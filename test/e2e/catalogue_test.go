@@ -43,6 +43,7 @@ func pairSetups() map[string]pairSetup {
 	return map[string]pairSetup{
 		plan.RunConcurrentOrders: {violates: properties.NoGhostEvent},
 		"broker-outage":          {vary: addSchema(pausesSchema)},
+		"waiting-event-outage":   {violates: properties.NoStall},
 		"relay-postgres-outage":  reaper,
 		"claim-outage":           reaper,
 		"consumer-outage":        {violates: properties.AppliedOnce},

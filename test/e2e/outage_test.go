@@ -45,6 +45,26 @@ func publishWithRetries(ctx context.Context, due string) error {
 	})
 }
 
+// stopAfterFailedPolls leaves its process running when six polls in a row have failed.
+func stopAfterFailedPolls(ctx context.Context) error {
+	var broker parts.Broker
+	defer broker.Close()
+	for failures := 0; failures < 6 && ctx.Err() == nil; time.Sleep(300 * time.Millisecond) {
+		conn, err := pgx.Connect(ctx, os.Getenv(targets.EnvPostgresURL))
+		if err != nil {
+			failures++
+			continue
+		}
+		failures = 0
+		if rows, err := conn.Query(ctx, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id`); err == nil {
+			_, _ = publishAndMark(ctx, conn, &broker, rows)
+		}
+		_ = conn.Close(ctx)
+	}
+	<-ctx.Done()
+	return nil
+}
+
 // connectForSeconds reconnects to the broker for four seconds before its first publish, as on a slow machine where
 // connecting times out.
 func connectForSeconds(ctx context.Context) error {

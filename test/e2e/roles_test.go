@@ -76,6 +76,7 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"relay-asks-once-to-lead", targets.RoleRelay, publishAsLeader(false)},
 		{"relay-asks-again-to-lead", targets.RoleRelay, publishAsLeader(true)},
 		{"relay-counts-its-tries", targets.RoleRelay, giveUpAfterFiveTries},
+		{"relay-counts-its-failed-polls", targets.RoleRelay, stopAfterFailedPolls},
 		{"relay-doubles-its-pauses", targets.RoleRelay, doublePauses},
 		{"relay-gives-up-on-what-another-tried", targets.RoleRelay, giveUpTried},
 		{"relay-numbers-within-groups", targets.RoleRelay, numberInGroups},

@@ -15,6 +15,8 @@ type Anchor string
 
 // These are all anchors that a row can use.
 const (
+	// EventStored is the commit after which the first event waits for its publisher. The fault fires before the reply arrives.
+	EventStored Anchor = "event-stored"
 	// FirstPublish is the moment before the first publish.
 	FirstPublish Anchor = "first-publish"
 	// FirstAckedPublish is the moment before the first publish that the broker answers.
@@ -83,6 +85,8 @@ func newAnchorLocator(run *parsedRun, o Options) *anchorLocator {
 
 func (l *anchorLocator) findSitesWithOneConsumer(a Anchor) []anchorSite {
 	switch a {
+	case EventStored:
+		return l.eventStoredSites()
 	case FirstPublish:
 		return l.firstPublishSites(func(e *history.Exchange) bool { return !e.LabelDependsOnReply })
 	case FirstAckedPublish:
@@ -150,6 +154,25 @@ func (l *anchorLocator) carriesEvent(e *history.Exchange) bool {
 func (l *anchorLocator) firstPublishSites(match func(*history.Exchange) bool) []anchorSite {
 	if e := eventpath.WithHandlersInFixedOrder(l.run.exchanges).First(func(e *history.Exchange) bool { return l.isPublish(e) && match(e) }); e != nil {
 		return []anchorSite{siteBefore(e)}
+	}
+	return nil
+}
+
+// eventStoredSites gives its site the link of the publish. There is none if the publisher takes nothing from the database.
+func (l *anchorLocator) eventStoredSites() []anchorSite {
+	placed, _ := l.run.Scenario.Orders()
+	if l.run.Name != RunStepwise || len(placed) == 0 {
+		return nil
+	}
+	steps := l.run.completedSteps(l.run.finder().Of(placed[0]))
+	publish := slices.IndexFunc(steps, func(s eventpath.Step) bool { return s.Kind == eventpath.Publish })
+	if publish < 0 || !slices.ContainsFunc(steps[:publish], func(s eventpath.Step) bool { return s.Kind == eventpath.Claim }) {
+		return nil
+	}
+	for _, step := range slices.Backward(steps[:publish]) {
+		if step.Kind == eventpath.Commit || step.Kind == eventpath.Write {
+			return []anchorSite{{faultPoint: l.siteOnAnyReplica(step.Last(), faults.Unanswered).faultPoint, link: steps[publish].Last().Link}}
+		}
 	}
 	return nil
 }

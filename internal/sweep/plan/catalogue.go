@@ -39,6 +39,12 @@ const (
 	RunConcurrentOrders = "together"
 )
 
+// These are the names of the rows that [cellsOfHandlers] tells apart.
+const (
+	rowOfWaitingEvent   = "waiting-event-outage"
+	rowOfConsumerOutage = "consumer-outage"
+)
+
 // Catalogue returns the table of the extra fault-free runs and the long faults, such as outages, that a sweep
 // tests. To extend the table, add a row here, add the row's mutant and twin to the tests, and run "go test
 // ./internal/sweep/plan -update".
@@ -86,10 +92,16 @@ func Catalogue() []Row {
 		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Cut, Lasts: faults.TheRetries}},
 		Mutant: "relay-retries-for-minutes", Twin: "relay-retries-for-ever", IsQuick: true,
 	}, {
+		Name:   rowOfWaitingEvent,
+		Reason: "The publisher loses its database while an event waits there. A loop that counts its failed polls ends, although its process looks healthy.",
+		Anchor: EventStored,
+		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Postgres, Lasts: faults.TheFirstRetries}},
+		Mutant: "relay-counts-its-failed-polls", Twin: "polling", IsQuick: true, HasOneOrderInQuick: true,
+	}, {
 		// This row skips an app that publishes its own events, because such an app could not accept any order
 		// during the outage.
 		Name: "relay-postgres-outage",
-		Reason: "A worker that counts failed polls ends, while its process looks healthy. " +
+		Reason: "The relay cannot mark what it has published. " +
 			"If the publish fails too, the event needs the loop that schedules retries, and that loop may have ended.",
 		Anchor: FirstPublish,
 		Faults: []Injection{
@@ -98,7 +110,7 @@ func Catalogue() []Row {
 		},
 		Mutant: "relay-loses-its-reaper", Twin: "relay-keeps-its-reaper",
 	}, {
-		Name: "consumer-outage",
+		Name: rowOfConsumerOutage,
 		Reason: "Without Postgres or its receiver, a consumer that returns each message at once uses up its deliveries. " +
 			"Without the broker, a client that counts its attempts to connect stops, and reports nothing.",
 		Anchor: FirstOutputs,

@@ -16,22 +16,15 @@ import (
 
 // cellsOfHandlers returns the outages and the stops of a route whose relay another route tests.
 func cellsOfHandlers(stepwise Recording, o Options) []Cell {
-	cells := lists.Keep(ForRun(stepwise, o).Cells, func(c Cell) bool {
-		return c.Fault.Lasts.AwaitsRetries() || c.Fault.Do == faults.Stop && c.Fault.Later > 0
-	})
-	if !o.Quick {
-		return cells
-	}
-	return lists.Keep(cells, func(c Cell) bool {
-		if c.Fault.Target().Is(faults.Consumer) {
-			return !slices.ContainsFunc(cells, c.isShorterOutageThan)
+	return lists.Keep(ForRun(stepwise, o).Cells, func(c Cell) bool {
+		isStopAtWork := c.Fault.Do == faults.Stop && c.Fault.Later > 0
+		if c.Fault.Target().Is(faults.Consumer) { // a broker with timers of its own, or the real clock, allows only the shortest outage
+			return isStopAtWork || c.Fault.Lasts.AwaitsRetries() || c.CatalogueRowName == rowOfConsumerOutage
 		}
-		return c.Fault.Lasts != faults.TheRetries && hasMessagesOfItsOwn(c, o)
+		isOfSending := c.Fault.Lasts.AwaitsRetries() && c.CatalogueRowName != rowOfWaitingEvent // all handlers of a relay share its polls
+		isAffordable := !o.Quick || c.Fault.Lasts != faults.TheRetries && hasMessagesOfItsOwn(c, o)
+		return (isStopAtWork || isOfSending) && isAffordable
 	})
-}
-
-func (c Cell) isShorterOutageThan(other Cell) bool {
-	return c.Fault.Lasts == faults.TheFirstRetries && other.Fault.Lasts == faults.TheRetries && c.Fault.Target() == other.Fault.Target()
 }
 
 // hasMessagesOfItsOwn is true for a sender of mails or calls, which is often a queue of jobs. One that feeds a broker treats all its
