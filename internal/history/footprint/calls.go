@@ -113,6 +113,9 @@ func (a *account) addCall(w write, causes []*event, areAll bool) {
 		return
 	}
 	isNamed := len(w.byID)+len(w.byOrder) > 0
+	if !isNamed && a.takeRepeat(w, causes) {
+		return
+	}
 	var others []*event
 	if !areAll && (!isNamed || hasTwoOfOneOrder(causes)) {
 		served := a.likeliest(causes)
@@ -126,8 +129,28 @@ func (a *account) addCall(w write, causes []*event, areAll bool) {
 			a.shareByEvent[e].addCall(w)
 		} else {
 			a.shareByEvent[e].addGuessedCall(&guessedCall{w, others})
+			for _, key := range a.shareByEvent[e].keys {
+				a.shareByKey[key] = a.shareByEvent[e]
+			}
 		}
 	}
+}
+
+// takeRepeat reports whether a call that names nothing has the idempotency key of an earlier one, for whichever event that was counted.
+// While an event lacks its call, only a redelivery explains that, because a consumer may use one key for all.
+func (a *account) takeRepeat(w write, causes []*event) bool {
+	at := slices.IndexFunc(w.Row, func(c outboxrow.Column) bool { return NamesIdempotencyKey(c.Name) })
+	if at < 0 {
+		return false
+	}
+	owner := a.shareByKey[w.Row[at].Value]
+	lacking := lists.Keep(causes, a.lacks)
+	if owner == nil || len(lacking) > 0 && a.unansweredRedeliveries == 0 {
+		return false
+	}
+	a.markDoubtful(lacking)
+	owner.isRepeated, a.unansweredRedeliveries = true, max(0, a.unansweredRedeliveries-1)
+	return true
 }
 
 // guessedCall is a call that names nothing, with the other events that may have caused it.

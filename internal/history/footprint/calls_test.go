@@ -76,6 +76,16 @@ func TestWhichRepeatsTheReceiverCanRecognize(t *testing.T) {
 	}
 }
 
+func TestACallThatNamesNothingIsKnownByItsKey(t *testing.T) {
+	for repeat, want := range map[string]int{"a": 0, "c": 1} {
+		steps := `get 1; POST /a {} Idempotency-Key=a; get 1; get 2; POST /a {} Idempotency-Key=` + repeat + `; POST /a {} Idempotency-Key=b`
+		outcomes := Count(recordOf(strings.Split(steps, "; ")...), footprintOf("call hook"))
+		if got := len(outcomes[0].Unkeyed) + len(outcomes[1].Unkeyed); got != want || describe(outcomes) != "11" {
+			t.Errorf("%s: the outcomes are %+v, want %d without a key", steps, outcomes, want)
+		}
+	}
+}
+
 func TestACallThatNoLineNamesIsListedOnce(t *testing.T) {
 	r := recordOf(forOrders(2, "get N; POST /a oN; POST /b/N oN")...)
 	if got := fmt.Sprint(UnlistedCalls(r.Calls, footprintOf("call hook /a"))); got != "[call hook /b/*]" {

@@ -91,6 +91,9 @@ type account struct {
 	isLog bool
 	// turnAtLastDelete is the number of deliveries when the consumer last deleted a row of the table.
 	turnAtLastDelete, turn int
+	// shareByKey has the keys of the calls that have named nothing. unansweredRedeliveries have brought no repeat of one so far.
+	shareByKey             map[string]*share
+	unansweredRedeliveries int
 }
 
 // share is what one event has got of one effect.
@@ -122,7 +125,7 @@ func newTally(r Record, f manifest.Footprint) *tally {
 	t := &tally{index: newIndex(r.OrderTable), footprint: f, faults: r.Faults, accounts: map[manifest.Effect]*account{}, statuses: map[statusKey]*status{}}
 	for _, effects := range f {
 		for _, e := range effects {
-			t.accounts[uncounted(e)] = &account{effect: e, shareByEvent: map[*event]*share{}}
+			t.accounts[uncounted(e)] = &account{effect: e, shareByEvent: map[*event]*share{}, shareByKey: map[string]*share{}}
 		}
 	}
 	t.replay(r, t.addDelivery, t.addCommit)
@@ -134,6 +137,8 @@ func (t *tally) addDelivery(e *event) {
 		a := t.accounts[uncounted(effect)]
 		if a.shareByEvent[e] == nil {
 			a.shareByEvent[e] = &share{due: effect.Times, isCovered: effect.Verb == manifest.Ignore}
+		} else {
+			a.unansweredRedeliveries++
 		}
 		if a.open = append(a.open, e); !e.IsUncommitted {
 			a.turn = e.turn
