@@ -95,7 +95,7 @@ func (b *bank) commit(rows ...outboxrow.Change) {
 
 func (b *bank) newRow(table string, pairs ...string) outboxrow.Change {
 	b.rowCount++
-	return rawRow(outboxrow.Insert, table, fmt.Sprint(1000+b.rowCount), pairs...)
+	return UsualNames.row(outboxrow.Insert, table, fmt.Sprint(1000+b.rowCount), pairs...)
 }
 
 func accountWith(credits int) outboxrow.Change {
@@ -127,7 +127,7 @@ func (b *bank) newAttempt() *attempt {
 
 func (a *attempt) storeKey() outboxrow.Change {
 	a.isKeyStored = true
-	return rawRow(outboxrow.Insert, "idempotency_keys", keyOfPayment)
+	return UsualNames.row(outboxrow.Insert, "idempotency_keys", keyOfPayment)
 }
 
 func (a *attempt) checkKey() int {
@@ -178,7 +178,7 @@ func (a *attempt) apply() int {
 func (a *attempt) takeBack() {
 	var rows []outboxrow.Change
 	for _, row := range a.applied {
-		rows = append(rows, rawRow(outboxrow.Delete, row.Table, row.Row[0].Value))
+		rows = append(rows, UsualNames.row(outboxrow.Delete, row.Table, row.Row[0].Value))
 	}
 	if a.credits--; a.RaisesBalance {
 		rows = append(rows, accountWith(a.credits))

@@ -23,6 +23,8 @@ type request struct {
 	Route
 	service Service
 	items   []*item
+	// effectName is the table or the path of its handler.
+	effectName string
 	// rewindCount is that of the [world].
 	rewindCount int
 	// learned is nil in the lesson.
@@ -42,7 +44,7 @@ type item struct {
 }
 
 func (s Service) newRequest(index int, learned *route.Route) *request {
-	r := &request{Route: s.Routes[index], service: s, learned: learned}
+	r := &request{Route: s.Routes[index], service: s, learned: learned, effectName: []string{"invoices", "credits", "reminders"}[index]}
 	for i := range r.Items {
 		table := index
 		if r.HasTableForEach {
@@ -80,25 +82,44 @@ func (r *request) id(table string, n int, isNew bool) string {
 
 func (r *request) userID() string { return r.id("users", 0, r.Preparations > 0) }
 
-// rawRow takes pairs of a column and its value. The log has only the key of a deleted row.
-func rawRow(kind, table, id string, pairs ...string) outboxrow.Change {
-	row := outboxrow.Change{Summary: outboxrow.Summary{Kind: kind}, Text: "id[text]:'" + id + "'"}
+// Names says what a service calls its tables, columns and fields.
+type Names string
+
+// These constants are the values of [Names].
+const (
+	UsualNames       Names = ""
+	MeaninglessNames Names = "meaningless"
+)
+
+// of gives a column and a field of one name the same meaningless one, as a serializer does.
+func (n Names) of(name string) string {
+	if n == UsualNames {
+		return name
+	}
+	sum := sha256.Sum256([]byte(name))
+	return fmt.Sprintf("%c%c%d", 'q'+sum[0]%10, 'q'+sum[1]%10, sum[2]%100)
+}
+
+// row takes pairs of a column and its value. The log has only the key of a deleted row.
+func (n Names) row(kind, table, id string, pairs ...string) outboxrow.Change {
+	key := []string{n.of("id")}
+	row := outboxrow.Change{Summary: outboxrow.Summary{Kind: kind}, Text: key[0] + "[text]:'" + id + "'"}
 	for pair := range slices.Chunk(pairs, 2) {
 		if kind != outboxrow.Delete {
-			row.Text += fmt.Sprintf(" %s[text]:'%s'", pair[0], pair[1])
+			row.Text += fmt.Sprintf(" %s[text]:'%s'", n.of(pair[0]), pair[1])
 		}
 	}
-	return row.In(&outboxrow.Table{Name: table, BareName: table, Key: []string{"id"}, Unique: []string{"id"}})
+	return row.In(&outboxrow.Table{Name: n.of(table), BareName: n.of(table), Key: key, Unique: key})
 }
 
 func (r *request) newRow(table string, n int, pairs ...string) outboxrow.Change {
-	return rawRow(outboxrow.Insert, table, r.id(table, n, true), pairs...)
+	return r.service.Names.row(outboxrow.Insert, table, r.id(table, n, true), pairs...)
 }
 
-func document(pairs []string) string {
+func (n Names) document(pairs []string) string {
 	var fields []string
 	for pair := range slices.Chunk(pairs, 2) {
-		fields = append(fields, fmt.Sprintf("%q:%q", pair[0], pair[1]))
+		fields = append(fields, fmt.Sprintf("%q:%q", n.of(pair[0]), pair[1]))
 	}
 	return "{" + strings.Join(fields, ",") + "}"
 }
@@ -125,8 +146,12 @@ func (r *request) fieldsOf(it *item) []string {
 }
 
 func (r *request) businessRow(kind string, it *item, marks ...string) outboxrow.Change {
-	columns := []string{"status", "ready", "user_id", r.userID(), "tenant_id", r.id("tenants", 0, false), "options", `{"quantity":"2"}`}
-	return rawRow(kind, it.table, it.id, append(columns, marks...)...)
+	return r.itemRow(kind, it, "ready", r.userID(), marks...)
+}
+
+func (r *request) itemRow(kind string, it *item, status, user string, marks ...string) outboxrow.Change {
+	columns := []string{"status", status, "user_id", user, "tenant_id", r.id("tenants", 0, false), "options", r.service.Names.document([]string{"quantity", "2"})}
+	return r.service.Names.row(kind, it.table, it.id, append(columns, marks...)...)
 }
 
 // storedRow returns the row in which an output waits.
@@ -137,12 +162,12 @@ func (r *request) storedRow(kind string, row *outboxRow) outboxrow.Change {
 	}
 	columns := r.fieldsOf(row.item)
 	if r.service.HasPayload {
-		columns = []string{"payload", document(columns)}
+		columns = []string{"payload", r.service.Names.document(columns)}
 	}
 	if row.isSent && r.deletesSentRows() {
 		kind = outboxrow.Delete
 	}
-	return rawRow(kind, r.service.Table, r.id(r.service.Table, row.item.index, true), append(columns, marks...)...)
+	return r.service.Names.row(kind, r.service.Table, r.id(r.service.Table, row.item.index, true), append(columns, marks...)...)
 }
 
 func (r *request) deletesSentRows() bool {
@@ -155,9 +180,9 @@ func (w *world) outboxTable() string {
 	case r == nil:
 		return "outbox"
 	case r.Storage == InItem:
-		return r.items[0].table
+		return r.service.Names.of(r.items[0].table)
 	default:
-		return r.service.Table
+		return r.service.Names.of(r.service.Table)
 	}
 }
 
@@ -172,9 +197,32 @@ func (r *request) limiterStep() step {
 	return step{rows: []outboxrow.Change{r.newRow("rate_limits", 0, "user_id", r.userID())}}
 }
 
+// itemBefore returns the row of an item that the request has yet to update.
+func (r *request) itemBefore(it *item, visits int) outboxrow.Change {
+	return r.itemRow(outboxrow.Update, it, "draft", r.id("users", 0, false), "visits", strconv.Itoa(visits))
+}
+
+func (r *request) visitStep(visits int) step {
+	return step{rows: []outboxrow.Change{r.itemBefore(r.items[0], visits)}}
+}
+
+// stepsOfRead returns those of the nth read before the request.
+func (r *request) stepsOfRead(n int) (steps []step) {
+	if r.Limiter == LimitsAll {
+		steps = append(steps, r.limiterStep())
+	}
+	if r.HasNoise {
+		steps = append(steps, r.visitStep(n))
+	}
+	return steps
+}
+
 func (r *request) steps() (steps []step) {
 	if r.Limiter != NoLimiter {
 		steps = append(steps, r.limiterStep())
+	}
+	if r.HasNoise {
+		steps = append(steps, r.visitStep(readCount+1))
 	}
 	prepared := []outboxrow.Change{r.newRow("users", 0), r.newRow("profiles", 0, "user_id", r.userID()), r.newRow("memberships", 0, "user_id", r.userID())}
 	for rows := range slices.Chunk(prepared[:r.Preparations], 1) {
@@ -195,7 +243,7 @@ func (r *request) stepsFor(items []*item, bug RouteBug) []step {
 	business, output := step{rows: audit[WithItems], changes: items}, step{rows: audit[WithOutputs]}
 	for _, it := range items {
 		if r.Storage == InOutbox {
-			business.rows = append(business.rows, r.businessRow(r.Change, it))
+			business.rows = append(business.rows, r.businessRow(r.Change, it, "visits", strconv.Itoa(readCount+1)))
 		}
 		if bug.isDirect() {
 			output.sends = items
@@ -254,30 +302,40 @@ func (r *request) send(c *conn, it *item) bool {
 	if r.Fields.HasEventID {
 		fields = append(fields, "event_id", r.id(r.service.Table, it.index, true))
 	}
-	return c.publishRaw(it, manifest.Message{Topic: "shop", Body: []byte(document(fields))})
+	return c.publishRaw(it, manifest.Message{Topic: "shop", Body: []byte(r.service.Names.document(fields))})
 }
 
 // handle reports whether the consumer is done with the item's event.
 func (r *request) handle(c *consumer, it *item) bool {
+	const attempts, pause = 3, 2 * time.Second
+	isDone := r.tryEffect(c, it)
+	for n := 1; n < attempts && !isDone && r.Bug == HandlerGivesUp; n++ {
+		c.sleep(pause)
+		isDone = r.tryEffect(c, it)
+	}
+	return isDone || r.Bug == HandlerDropsEffect || r.Bug == HandlerGivesUp
+}
+
+func (r *request) tryEffect(c *consumer, it *item) bool {
 	isDone := true
 	switch r.Handler {
 	case InsertsRow:
-		isDone = c.db.query(statement{label: "insert invoices"}, func() int {
+		isDone = c.db.query(statement{label: "insert " + r.service.Names.of(r.effectName)}, func() int {
 			if it.effectCount > 0 && r.Bug != HandlerRepeatsRow {
 				return 0
 			}
-			c.db.commitRaw(effectsLedger, r.newRow("invoices", it.index+r.Items*it.effectCount, "item_id", it.id))
+			c.db.commitRaw(effectsLedger, r.newRow(r.effectName, it.index+r.Items*it.effectCount, "item_id", it.id))
 			it.effectCount++
 			return 1
 		})
 	case CallsHook:
 		isDone = it.effectCount > 0 || c.hook.exchange(history.Wire{Label: "publish"}, func(reply *history.Wire) {
 			reply.Write, it.effectCount = true, 1
-			c.hook.addCall(manifest.Message{Topic: "/index", Body: []byte(document([]string{"model", it.table, "item_id", it.id}))})
+			c.hook.addCall(manifest.Message{Topic: "/" + r.effectName, Body: []byte(r.service.Names.document([]string{"model", it.table, "item_id", it.id}))})
 		})
 	case IgnoresEvent:
 	}
-	return isDone || r.Bug == HandlerDropsEffect
+	return isDone
 }
 
 // harm returns the properties that the execution has in truth violated.

@@ -151,13 +151,13 @@ func TestSimulatedRoutesGetNoWrongVerdict(t *testing.T) {
 	want := []string{
 		"row-after-commit violates no-lost-event", "sends-after-commit violates no-lost-event", "dual write to a spool fails",
 		"row-before-commit violates no-ghost-event", "sends-before-commit violates no-ghost-event", "later ghost fails",
-		"handler-drops-effect violates applied-once", "handler-repeats-row violates applied-once",
+		"handler-drops-effect violates applied-once", "handler-repeats-row violates applied-once", "handler-gives-up violates applied-once", "branch fails",
 	}
 	for _, shape := range []string{
 		"table outbox", "table domain_events", "table spool", "ids uuids", "ids serial", "ids small", "storage outbox", "storage item", "storage only-job",
 		"change insert", "change update", "change delete", "limiter none", "limiter all", "limiter this-route", "preparations 0", "preparations 1", "preparations 3",
 		"audit nowhere", "audit before", "audit with-items", "audit with-outputs", "audit after", "handler nothing", "handler row", "handler call",
-		"several routes", "duplicates", "mail", "bulk in one commit", "bulk in several commits",
+		"several routes", "duplicates", "mail", "bulk in one commit", "bulk in several commits", "meaningless names", "noise", "retry",
 	} {
 		want = append(want, shape+" passes", shape+" fails")
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
@@ -68,29 +67,6 @@ func (c *consumer) addDelivery(e *entry) {
 func (c *conn) addCall(m manifest.Message) {
 	calls := append(c.request.seen.CallsByProgram[faults.Consumer], footprint.Call{At: c.now - time.Microsecond, Destination: hookName, Message: m, IsIdempotent: true})
 	c.request.seen.CallsByProgram, c.changed = map[faults.Role][]footprint.Call{faults.Consumer: calls}, c.changed|effectsLedger
-}
-
-// learn plays two reads and then the route, without a fault.
-func (s Service) learn(index int) (*route.Route, error) {
-	w, r, pass := newWorld(s.Outbox), s.newRequest(index, nil), route.Pass{End: time.Hour}
-	defer w.stopThreads(func(*thread) bool { return true })
-	w.request = r
-	w.record(history.Event{Kind: history.KindTrial, Trial: &history.Trial{}})
-	for _, role := range faults.Roles() {
-		w.start(role)
-	}
-	for _, name := range []string{"GET /a", "GET /b"} {
-		w.call(history.Call{Order: name}, func(t *thread) bool { return r.Limiter != LimitsAll || r.serve(t, []step{r.limiterStep()}) })
-	}
-	commitsOfReads := len(r.seen.Commits)
-	for w.place(scenario.Order{Order: onlyCall}); w.hasWork(); {
-		w.passRealTime()
-	}
-	for _, call := range ledger.CallsIn(w.events) {
-		pass.Requests = append(pass.Requests, route.PlayedRequest{Call: call, Name: call.Token, IsRead: call.Token != onlyCall})
-	}
-	pass.Activity, r.seen.Commits = r.seen, r.seen.Commits[commitsOfReads:]
-	return route.Learn(route.Lesson{Activity: r.seen, Calls: []route.Call{pass.Requests[2].Call}, Background: route.LearnBackground(pass)}, nil)
 }
 
 func (w *world) hasWork() bool {

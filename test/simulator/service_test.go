@@ -9,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // Service describes an app with several routes. They share the relay, the consumer and the machine of an [Outbox].
@@ -21,6 +22,7 @@ type Service struct {
 	// SendsTwice makes the relay send duplicates even without a fault.
 	SendsTwice bool
 	IDs        IDs
+	Names      Names
 	// Seed chooses the small numbers, and the order of the cells.
 	Seed uint64
 	Sharing
@@ -52,6 +54,12 @@ type Route struct {
 	IsMail       bool
 	Fields       Fields
 	Handler      Handler
+	// HasNoise makes each read, and the request itself, first count a visit in the row of an item that the request updates.
+	HasNoise bool
+	// IsRetried means that the lesson sees a second copy of the request, which finds its preparations done.
+	IsRetried bool
+	// HasCorrectBranch means that an earlier request at the same path has done the same without the bug.
+	HasCorrectBranch bool
 }
 
 // Fields says what a message has.
@@ -115,10 +123,11 @@ const (
 	SendsBeforeCommit  RouteBug = "sends-before-commit"
 	HandlerDropsEffect RouteBug = "handler-drops-effect"
 	HandlerRepeatsRow  RouteBug = "handler-repeats-row"
+	HandlerGivesUp     RouteBug = "handler-gives-up"
 )
 
 func routeBugs() []RouteBug {
-	return []RouteBug{RowAfterCommit, RowBeforeCommit, SendsAfterCommit, SendsBeforeCommit, HandlerDropsEffect, HandlerRepeatsRow}
+	return []RouteBug{RowAfterCommit, RowBeforeCommit, SendsAfterCommit, SendsBeforeCommit, HandlerDropsEffect, HandlerRepeatsRow, HandlerGivesUp}
 }
 
 func (b RouteBug) isEarly() bool  { return b == RowBeforeCommit || b == SendsBeforeCommit }
@@ -129,7 +138,7 @@ func (b RouteBug) role() faults.Role {
 	switch b {
 	case NoRouteBug:
 		return ""
-	case HandlerDropsEffect, HandlerRepeatsRow:
+	case HandlerDropsEffect, HandlerRepeatsRow, HandlerGivesUp:
 		return faults.Consumer
 	default:
 		return faults.App
@@ -145,7 +154,7 @@ func DrawService(t *rapid.T) Service {
 	s := Service{
 		Outbox: ordinaryDraw().Outbox, Table: drawOne(t, "table", "outbox", "domain_events", "spool"), IDs: drawOne(t, "ids", UUIDs, SerialIDs, SmallIDs),
 		HasPayload: drawChance(t, "payload", 1), DeletesSentRows: drawChance(t, "deletes", 1), SendsTwice: drawChance(t, "sends twice", 2),
-		Seed: rapid.Uint64().Draw(t, "seed"),
+		Seed: rapid.Uint64().Draw(t, "seed"), Names: drawOne(t, "names", UsualNames, MeaninglessNames),
 	}
 	// With the short poll and the long latency, the relay works between the commits of a request.
 	s.Poll, s.Machine.Latency = drawOne(t, "poll", 5*time.Second, time.Second, 200*time.Millisecond), drawOne(t, "latency", time.Millisecond, 40*time.Millisecond)
@@ -162,11 +171,12 @@ func (s Service) drawRoute(t *rapid.T) Route {
 		Bug: NoRouteBug, Storage: drawOne(t, "storage", InOutbox, InItem, OnlyJob), Change: drawOne(t, "change", outboxrow.Insert, outboxrow.Update, outboxrow.Delete),
 		Items: drawOne(t, "items", 1, 2, 3), HasTableForEach: is("tables"), Preparations: drawOne(t, "preparations", 0, 3, 1), IsMail: is("mail"),
 		Limiter: drawOne(t, "limiter", NoLimiter, LimitsAll, LimitsThisRoute), Audit: drawOne(t, "audit", Nowhere, BeforeItems, WithItems, WithOutputs, AfterItems),
-		Handler: drawOne(t, "handler", IgnoresEvent, InsertsRow, CallsHook),
-		Fields:  Fields{is("event id"), is("status"), is("user"), is("tenant"), is("one type"), is("vague key")},
+		Handler:   drawOne(t, "handler", IgnoresEvent, InsertsRow, CallsHook),
+		Fields:    Fields{is("event id"), is("status"), is("user"), is("tenant"), is("one type"), is("vague key")},
+		IsRetried: is("retried"),
 	}
 	if r.ItemsPerCommit = rapid.IntRange(1, r.Items).Draw(t, "items per commit"); is("has a bug") {
-		r.Bug, r.CorrectCommits = drawOne(t, "bug", routeBugs()...), rapid.IntRange(0, (r.Items-1)/r.ItemsPerCommit).Draw(t, "correct commits")
+		r.Bug, r.CorrectCommits = drawOne(t, "bug", s.visibleBugs()...), rapid.IntRange(0, (r.Items-1)/r.ItemsPerCommit).Draw(t, "correct commits")
 		s.fitToBug(t, &r)
 	}
 	switch r.Storage {
@@ -174,23 +184,49 @@ func (s Service) drawRoute(t *rapid.T) Route {
 		r.Change, r.HasTableForEach = outboxrow.Insert, false
 	case OnlyJob: // after a new user, a job in a commit of its own would be a dual write
 		r.Preparations = 0
+		if s.Names == MeaninglessNames { // only its name tells an audit row or a rate limit from such a user
+			r.Audit, r.Limiter = drawOne(t, "audit of a job", Nowhere, WithItems), drawOne(t, "limiter of a job", NoLimiter, LimitsAll)
+		}
 	case InOutbox:
+		r.HasNoise, r.HasCorrectBranch = r.Change == outboxrow.Update && is("noise"), r.Bug.role() == faults.App && is("branch")
 	}
 	return r
+}
+
+// visibleBugs leaves out those of a request if neither a name nor a value says which row a message is about.
+func (s Service) visibleBugs() []RouteBug {
+	isBlind := s.Names == MeaninglessNames && s.IDs == SmallIDs
+	return lists.Keep(routeBugs(), func(b RouteBug) bool { return !isBlind || b.role() != faults.App })
 }
 
 // fitToBug changes the settings that would keep the bug from doing harm, or with which no message says which row it is about.
 func (s Service) fitToBug(t *rapid.T, r *Route) {
 	if r.Bug.role() == faults.Consumer {
-		if r.IsMail, r.Handler = false, InsertsRow; r.Bug == HandlerDropsEffect {
+		if r.IsMail, r.Handler = false, InsertsRow; r.Bug != HandlerRepeatsRow {
 			r.Handler = drawOne(t, "broken handler", InsertsRow, CallsHook)
 		}
 		return
 	}
 	r.Storage, r.Fields.HasVagueKey = InOutbox, r.Fields.HasVagueKey && s.IDs == UUIDs
+	if s.Names == MeaninglessNames {
+		s.fitToMeaninglessNames(r)
+	}
 	// Such a message may as well be the new user's, and the later commit a record of its sending.
-	namesNewItem := r.Change == outboxrow.Insert && !r.Fields.HasVagueKey
+	namesNewItem := r.Change == outboxrow.Insert && !r.Fields.HasVagueKey && s.Names == UsualNames
 	if r.Bug.isEarly() && r.Preparations > 0 && !namesNewItem {
+		r.Fields.HasUser = false
+	}
+}
+
+// fitToMeaninglessNames leaves out the shapes whose rows and messages a correct service could have too.
+func (s Service) fitToMeaninglessNames(r *Route) {
+	if s.IDs == SerialIDs { // only a new row gets a number that no other value has
+		r.Change = outboxrow.Insert
+	}
+	if r.Change != outboxrow.Insert && r.Audit != Nowhere { // apart from its item, an audit row may as well be the news
+		r.Audit = WithItems
+	}
+	if r.Change == outboxrow.Delete { // the log has only the item's key, so any row with the user would explain the message
 		r.Fields.HasUser = false
 	}
 }
@@ -203,6 +239,7 @@ func (s Service) shapesOf(r Route) []string {
 	}
 	for shape, has := range map[string]bool{
 		"several routes": len(s.Routes) > 1, "duplicates": s.SendsTwice, "mail": r.IsMail,
+		"meaningless names": s.Names == MeaninglessNames, "noise": r.HasNoise, "retry": r.IsRetried && r.Preparations > 0, "branch": r.HasCorrectBranch,
 		"bulk in one commit": r.ItemsPerCommit == 3, "bulk in several commits": r.Items > r.ItemsPerCommit,
 		"later ghost": r.Bug.isEarly() && r.CorrectCommits > 0, "dual write to a spool": r.Bug == RowAfterCommit && s.Table == "spool",
 	} {

@@ -137,12 +137,26 @@ func TestAnEventIsAGhostIfItsRowWasRolledBack(t *testing.T) {
 		if c.isUndone {
 			l.Undone = []UndoneInsert{{Table: "members"}}
 		}
+		l = withBackground(l)
 		for _, row := range l.DoubtfulRows() {
 			l.AddReading(row, map[bool]Reading{true: {Row: row.Row}}[c.isFound])
 		}
-		r := mustLearn(t, withBackground(l))
+		r := mustLearn(t, l)
 		wantEqual(t, name, r.Attribute(l.Calls, l.Commits).Ledger(l.Calls, true)[0].Uncommitted, c.want)
 		wantEqual(t, name+", without a fault", r.FailsWithoutFault(), c.want != "")
+	}
+}
+
+func TestARequestThatCommitsNothingMayAnnounceAGhost(t *testing.T) {
+	earlier := lessonOfSteps(rowOf(outboxrow.Insert, "t1", "1"), `{"type":"joined","id":1}`)
+	for body, isGhost := range map[string]bool{`{"type":"joined","id":1002}`: true, `{"type":"refused","id":1002}`: false} {
+		l := lessonOfSteps(body)
+		l.Undone, earlier.Undone = []UndoneInsert{{Table: "t1"}}, []UndoneInsert{{Table: "t1"}}
+		l.Background = withBackground(earlier).Background
+		for _, row := range l.DoubtfulRows() {
+			l.AddReading(row, Reading{})
+		}
+		wantEqual(t, body, mustLearn(t, l).FailsWithoutFault(), isGhost)
 	}
 }
 
@@ -223,14 +237,14 @@ func TestAnEventWithTheValueFromBeforeItsChangeIsStale(t *testing.T) {
 }
 
 func TestAQuickRelayInTheAppMakesNoSecondKind(t *testing.T) {
-	weaknessesOf := func(sentAt time.Duration, isMarked bool) string {
+	likenessOf := func(sentAt time.Duration, isMarked bool) string {
 		l := lessonOfSteps(rowOf(outboxrow.Insert, "t1", "1001", "c1", "no"), `{"id":1001}`)
 		if l.Sent[0].At = sentAt; isMarked {
 			l.Commits = append(l.Commits, commitOf(sentAt+1, faults.App, rowOf(outboxrow.Update, "t1", "1001", "c1", "yes")))
 		}
-		return mustLearn(t, withBackground(l)).Weaknesses()
+		return mustLearn(t, withBackground(l)).Likeness()
 	}
 	for isMarked, isAlike := range map[bool]bool{true: true, false: false} {
-		wantEqual(t, fmt.Sprint("marked: ", isMarked), weaknessesOf(1, isMarked) == weaknessesOf(2*time.Second, true), isAlike)
+		wantEqual(t, fmt.Sprint("marked: ", isMarked), likenessOf(1, isMarked) == likenessOf(2*time.Second, true), isAlike)
 	}
 }

@@ -34,8 +34,8 @@ type Background struct {
 	noise        noisyColumns
 	timerMails   []envelope
 	outbox       outboxTables
-	// announces is nil unless the pass has rolled an insert back.
-	announces map[announcement]bool
+	// announced is nil unless the pass has rolled an insert back.
+	announced map[eventField][]outboxrow.Change
 	// isOfRequests has each type of message. It is false for those that idle time brings.
 	isOfRequests map[string]bool
 	// dueByFootprint has the kinds of step that have followed from the requests with each footprint.
@@ -80,7 +80,7 @@ func LearnBackground(p Pass) Background {
 	for change, times := range timesByChange {
 		b.Changes[change] = b.Changes[change] || p.recursInIdleTime(times)
 	}
-	b.noise, b.announces, b.timerMails = p.noisyColumnsOf(b.Changes), p.announcements(), p.mailsOfTimers()
+	b.noise, b.announced, b.timerMails = p.noisyColumnsOf(b.Changes), p.announcedRows(), p.mailsOfTimers()
 	for _, e := range eventsIn(p.Sent...) {
 		if e.At >= p.Requests[0].SentAt && !e.isCallOfConsumer() && !b.isMailOfTimer(e) {
 			timesByType[e.eventType] = append(timesByType[e.eventType], e.At)
@@ -170,7 +170,7 @@ func (b Background) CountWork(a Activity) (count int) {
 
 // FootprintOf returns the same text for two calls that have done the same before their answers. It leaves out the marks of a relay.
 func (b Background) FootprintOf(call Call, a Activity) string {
-	text := b.describeRows(a.rowsOf(call))
+	text := b.describeRows(a.rowsOf(call), nil)
 	if text == "" && slices.ContainsFunc(a.Sent, func(m Message) bool { return m.Program == faults.App && call.isOpenAt(m.At) }) {
 		return "a message"
 	}

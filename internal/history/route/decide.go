@@ -87,7 +87,7 @@ func (d *decider) candidates() []write {
 
 // candidatesFor is for an event that the request itself sends or stores, so that no audit row can have set it off.
 func (d *decider) candidatesFor(e event) []write {
-	return lists.Keep(d.candidates(), func(w write) bool { return len(d.stated) > 0 || !w.isBookkeepingFor(e) })
+	return lists.Keep(d.candidates(), func(w write) bool { return len(d.stated) > 0 || !w.isBookkeepingFor(e) && !d.awaitsSubject(w, e) })
 }
 
 var auditNamePattern = lazyregexp.New(`(?i)audit|(^|_)(logs?|history)$`)
@@ -187,8 +187,9 @@ func likeliestIn(commit []write, e event) write {
 	return commit[max(0, slices.IndexFunc(commit, func(w write) bool { return w.Adds() }))]
 }
 
-// NewStates returns the states into which the deciding updates put their rows.
-func (r *Route) NewStates() (states []string) {
+// newStates returns the states into which the deciding updates put their rows. They tell a payment from a cancellation at the same
+// path, even if their events have one type.
+func (r *Route) newStates() (states []string) {
 	for _, o := range r.Outputs {
 		for _, d := range lists.Keep(o.Due, func(d Decision) bool { return d.Kind == outboxrow.Update }) {
 			states = lists.AppendNew(states, d.States)

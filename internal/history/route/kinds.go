@@ -25,13 +25,18 @@ type Kind struct {
 
 // KindsOf has the order of [Pass.Requests].
 func (b Background) KindsOf(p Pass) (kinds []Kind) {
-	for _, steps := range p.StepsByRequest() {
-		kinds = append(kinds, b.kindOf(steps, p.tablesUndoneBy(steps.call)))
+	signals := b.updatesBeyondNoise(p)
+	for i, steps := range p.StepsByRequest() {
+		own := signals
+		if p.Requests[i].IsRead { // the reads say what is noise
+			own = nil
+		}
+		kinds = append(kinds, b.kindOf(steps, p.tablesUndoneBy(steps.call), own))
 	}
 	return kinds
 }
 
-func (b Background) kindOf(steps Steps, undoneTables []string) Kind {
+func (b Background) kindOf(steps Steps, undoneTables []string, signals rowSet) Kind {
 	k := Kind{Steps: steps}
 	var commits []string
 	for _, s := range steps.list {
@@ -42,7 +47,7 @@ func (b Background) kindOf(steps Steps, undoneTables []string) Kind {
 		case s.sent != nil:
 			k.Outputs = appendAllNew(k.Outputs, kinds)
 		case steps.call.isOpenAt(s.at):
-			if text := b.describeRows(s.rows); text != "" {
+			if text := b.describeRows(s.rows, signals); text != "" {
 				commits = lists.AppendNew(commits, text)
 			}
 		}
@@ -53,11 +58,12 @@ func (b Background) kindOf(steps Steps, undoneTables []string) Kind {
 	return k
 }
 
-// describeRows leaves out the marks of a relay.
-func (b Background) describeRows(rows []outboxrow.Change) string {
+// describeRows leaves out the marks of a relay, and those of [Background.Changes] that are no signals.
+func (b Background) describeRows(rows []outboxrow.Change, signals rowSet) string {
 	var parts []string
 	for _, row := range rows {
-		if isMark := !row.Adds() && (b.outbox[row.Table] || isNamedAsOutbox(row)); !isMark && !b.Changes[changeOf(row)] {
+		isMark, isNoise := !row.Adds() && (b.outbox[row.Table] || isNamedAsOutbox(row)), b.Changes[changeOf(row)] && !signals.has(row)
+		if !isMark && !isNoise {
 			parts = lists.AppendNew(parts, changeOf(row).String()+" "+statesOf(row)+b.typesOf(row))
 		}
 	}
@@ -69,7 +75,7 @@ func (b Background) describeRows(rows []outboxrow.Change) string {
 func (a Activity) Outline(call Call) string {
 	var parts []string
 	for _, c := range lists.Keep(a.Commits, func(c Commit) bool { return call.isOpenAt(c.At) }) {
-		if text := (Background{}).describeRows(c.Changes); text != "" {
+		if text := (Background{}).describeRows(c.Changes, nil); text != "" {
 			parts = lists.AppendNew(parts, text)
 		}
 	}

@@ -63,6 +63,25 @@ func (n noisyColumns) explains(row outboxrow.Change, changed outboxrow.Row, isKn
 	return isNoisy && isKnown && !slices.ContainsFunc(changed, func(c outboxrow.Column) bool { return !slices.Contains(columns, c.Name) })
 }
 
+// rowSet has versions of rows.
+type rowSet map[[2]string]bool
+
+func (s rowSet) has(row outboxrow.Change) bool { return s[[2]string{row.Table, row.Text}] }
+
+// updatesBeyondNoise returns the updates in noisy tables that have changed another column, or may have.
+func (b Background) updatesBeyondNoise(p Pass) rowSet {
+	found, versions := rowSet{}, rowVersions{}
+	for _, c := range p.Commits {
+		for _, row := range c.Changes {
+			changed, isKnown := versions.advance(row)
+			if _, isNoisy := b.noise[changeOf(row)]; isNoisy && !b.noise.explains(row, changed, isKnown) {
+				found[[2]string{row.Table, row.Text}] = true
+			}
+		}
+	}
+	return found
+}
+
 // takeBackFromNoise lets an update count although reads make such updates too, if it changes another column of a row that an event
 // is about. It returns the noise of those updates.
 func takeBackFromNoise(writes []write, noise noisyColumns, events []event) noisyColumns {

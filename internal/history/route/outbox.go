@@ -85,7 +85,8 @@ func (d *decider) mayHaveHeld(row write, e event) bool {
 func (d *decider) isBesideSubject(row write, e event) bool {
 	return slices.ContainsFunc(d.writes, func(w write) bool {
 		isBeside := w.commit == row.commit && !w.isTakenUp
-		return isBeside && e.hasPrimaryKeyOf(w.Change) && !w.isBookkeepingFor(e)
+		isNamed := e.hasPrimaryKeyOf(w.Change) && (!w.Adds() || e.surelyNames(w)) // a lesson gives a new row a long number
+		return isBeside && isNamed && !w.isBookkeepingFor(e)
 	})
 }
 
@@ -99,7 +100,7 @@ var letterTablePattern = lazyregexp.New(`(?i)(mails?|notifications?|webhook_?del
 // of an event, or a payload about another write.
 func (d *decider) isStoredMessage(row write, e event) bool {
 	hasEventName := slices.ContainsFunc(row.stored.fields, func(f fieldrule.Field) bool {
-		return typeColumnPattern.MatchName(f.Name) && eventNamePattern.MatchString(f.Value)
+		return (typeColumnPattern.MatchName(f.Name) || e.isCopyOf(row)) && eventNamePattern.MatchString(f.Value)
 	})
 	if e.fitWith(row) == 0 || e.hasFieldFor(row.Change) && !hasEventName {
 		return false
@@ -109,6 +110,15 @@ func (d *decider) isStoredMessage(row write, e event) bool {
 	}
 	payload := payloadOf(row.Change)
 	return hasEventName || slices.ContainsFunc(d.writes, func(w write) bool { return w.Table != row.Table && payload.surelyNames(w) && e.surelyNames(w) })
+}
+
+// isCopyOf reports whether the row has held all that the event's body says, apart from times.
+func (e event) isCopyOf(row write) bool {
+	isStored := func(f fieldrule.Field) bool {
+		return row.stored.has(f.Value) || slices.ContainsFunc(keysOf(row.Change), func(key string) bool { return strings.Contains(key, f.Value) })
+	}
+	body := lists.Keep(e.fields, func(f fieldrule.Field) bool { return strings.HasPrefix(f.Rule, "body:") && !timePattern.MatchString(f.Value) })
+	return len(body) > 0 && len(lists.Keep(body, isStored)) == len(body)
 }
 
 // outboxTables has the tables that were seen to work as an outbox, whatever their names.

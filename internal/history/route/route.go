@@ -177,14 +177,23 @@ func (r *Route) Entry() (entry manifest.Route) {
 // FailsWithoutFault reports whether the lesson has shown a violation already.
 func (r *Route) FailsWithoutFault() bool { return r.HasLostOutput || r.HasGhost }
 
-// Weaknesses returns the same text for two routes that differ in no way that matters to a crash, if they owe the same for the same change.
+// Likeness returns the same text for two routes that owe the same for the same change, and differ in no way that matters to a crash.
 // It leaves out [Output.IsDirect], because a relay inside the app may be done before the answer by chance.
-func (r *Route) Weaknesses() string {
-	var parts []string
+func (r *Route) Likeness() string {
+	entry := r.Entry()
+	parts := slices.Concat(entry.Decides, LinesOf(entry), r.newStates())
 	for _, o := range r.Outputs {
 		parts = append(parts, fmt.Sprint(o.Type, o.IsEarly, o.isStoredApart, slices.Contains(r.Unstored, o.Type)))
 	}
 	return fmt.Sprint(slices.Sorted(slices.Values(parts)), r.HasGhost)
+}
+
+// LinesOf returns those lines of an entry that tell the kinds of a route apart.
+func LinesOf(entry manifest.Route) []string {
+	if len(entry.Owes) > 0 {
+		return entry.Owes
+	}
+	return entry.Once
 }
 
 // CanFail is false if no fault can break a rule, because the request commits nothing and has one output that leads no further.

@@ -83,6 +83,17 @@ func (w write) isBookkeepingFor(e event) bool {
 	return !isAnnounced
 }
 
+// awaitsSubject reports whether a new row has in common with the event only a row that a later commit adds. So it is a note about that
+// row, and justifies nothing.
+func (d *decider) awaitsSubject(w write, e event) bool {
+	later := lists.Keep(d.writes[w.position+1:], func(s write) bool {
+		key := keyColumnOf(s.Change).Value
+		isNamedByBoth := len(key) >= minNameLength && e.has(key) && w.stored.has(key)
+		return s.commit > w.commit && s.Adds() && isNamedByBoth && !s.mayRecordSending()
+	})
+	return w.Adds() && len(later) > 0 && !e.hasNewsOf(w, later)
+}
+
 // mayRecordSending reports whether the row may follow its message by design.
 func (w write) mayRecordSending() bool {
 	return mayHoldOutputs(w.Change) || auditNamePattern.MatchName(w.Table) || sendingNamePattern.MatchName(w.Table)

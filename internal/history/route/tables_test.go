@@ -246,6 +246,6 @@ func TestOnlyAnUpdateHasNewStates(t *testing.T) {
 	for kind, want := range map[string]string{outboxrow.Update: "status=paid", outboxrow.Insert: ""} {
 		l := shopLesson(1)
 		l.Commits[0].Changes[0] = rowOf(kind, "orders", "1001", "status", "paid")
-		wantEqual(t, kind, strings.Join(mustLearn(t, l).NewStates(), ", "), want)
+		wantEqual(t, kind, strings.Join(mustLearn(t, l).newStates(), ", "), want)
 	}
 }

@@ -7,11 +7,12 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
-// A request may roll one row back, commit others, and announce them all. The log of a database shows only what has committed, so this
+// A request may roll a row back, and announce it all the same. The log of a database shows only what has committed, so this
 // file takes two witnesses: the statements show that an insert was undone, and a query that the announced row does not exist.
 
 // UndoneInsert is an insert that has succeeded, and was then rolled back.
@@ -70,56 +71,34 @@ func (a Activity) tablesUndoneBy(call Call) (tables []string) {
 	return tables
 }
 
-// DoubtfulRows returns the rows that an event seems to name in a table with an undone insert, and that the log has never had.
+// DoubtfulRows returns the rows that an event announces in a table with an undone insert, and that the log has never had.
 // Only their keys are real.
 func (l Lesson) DoubtfulRows() (doubtful []OldRow) {
-	all, events := slices.Concat(l.EarlierRows, l.rowsOf(l.Calls[0])), eventsIn(l.Sent...)
-	for _, table := range l.tablesUndoneBy(l.Calls[0]) {
-		rows := lists.Keep(all, func(row outboxrow.Change) bool {
-			return strings.EqualFold(row.Table, table) && len(row.Definition.Key) == 1 && !mayHoldOutputs(row)
-		})
-		for _, key := range unknownKeysIn(events, rows) {
-			row := rows[0]
-			row.Row = outboxrow.Row{keyColumnOf(row)}
-			row.Row[0].Value = key
-			doubtful = append(doubtful, OldRow{Change: row})
+	undone, isTaken := l.tablesUndoneBy(l.Calls[0]), map[string]bool{}
+	if len(undone) == 0 {
+		return nil
+	}
+	for _, row := range slices.Concat(l.EarlierRows, l.rowsOf(l.Calls[0])) {
+		isTaken[keyColumnOf(row).Value] = true
+	}
+	for _, e := range eventsIn(l.Sent...) {
+		for _, row := range l.Background.announcedBy(e) {
+			key := row.Row[0].Value
+			isUndone := slices.ContainsFunc(undone, func(table string) bool { return strings.EqualFold(table, row.Table) })
+			if isUndone && len(key) >= minNameLength && !isTaken[key] {
+				doubtful, isTaken[key] = append(doubtful, OldRow{Change: row}), true
+			}
 		}
 	}
 	return doubtful
 }
 
+// keyColumnOf returns the zero value unless the primary key is one column.
 func keyColumnOf(row outboxrow.Change) (key outboxrow.Column) {
-	if at := slices.IndexFunc(row.Row, func(c outboxrow.Column) bool { return c.Name == row.Definition.Key[0] }); at >= 0 {
+	if at := slices.IndexFunc(row.Row, func(c outboxrow.Column) bool { return slices.Equal(row.Definition.Key, []string{c.Name}) }); at >= 0 {
 		key = row.Row[at]
 	}
 	return key
-}
-
-// unknownKeysIn returns the values that are no key of the rows, in the fields that otherwise hold such keys.
-func unknownKeysIn(events []event, rows []outboxrow.Change) (keys []string) {
-	if len(rows) == 0 {
-		return nil
-	}
-	isKey := map[string]bool{}
-	for _, row := range rows {
-		isKey[keyColumnOf(row).Value] = true
-	}
-	for _, e := range events {
-		for _, f := range e.fields {
-			if len(f.Value) >= minNameLength && !isKey[f.Value] && e.holdsKeysIn(f, rows[0].Table, events, isKey) {
-				keys = lists.AppendNew(keys, f.Value)
-			}
-		}
-	}
-	return keys
-}
-
-func (e event) holdsKeysIn(f fieldrule.Field, table string, all []event, isKey map[string]bool) bool {
-	hasKeyThere := func(other event) bool {
-		value := other.valueAt(f.Rule)
-		return other.eventType == e.eventType && len(value) >= minNameLength && isKey[value]
-	}
-	return slices.ContainsFunc(all, hasKeyThere) || keySuffixPattern.MatchString(f.Name) && namesTable(f, table)
 }
 
 // AddReading takes what a query has found for one of [Lesson.DoubtfulRows]. A value of another type makes that query fail.
@@ -129,34 +108,61 @@ func (l *Lesson) AddReading(doubtful OldRow, found Reading) {
 	}
 }
 
-// absentRowOf leaves out an event of a type that only such rows have, because it may report the failure.
 func (l Lesson) absentRowOf(e event) (_ outboxrow.Change, isFound bool) {
-	at := slices.IndexFunc(l.absent, func(row outboxrow.Change) bool { return e.has(row.Row[0].Value) })
-	if at < 0 {
-		return outboxrow.Change{}, false
+	for _, row := range l.Background.announcedBy(e) {
+		if slices.ContainsFunc(l.absent, func(absent outboxrow.Change) bool { return absent.Table == row.Table && absent.Row[0] == row.Row[0] }) {
+			return row, true
+		}
 	}
-	return l.absent[at], l.Background.announces[announcement{e.eventType, l.absent[at].Table}]
+	return outboxrow.Change{}, false
 }
 
-// announcement says that an event of a type has had the key of a new row in a table.
-type announcement struct{ eventType, table string }
+// eventField is one field of the events of a type, at any place in a list.
+type eventField struct{ eventType, rule string }
 
-func (p Pass) announcements() map[announcement]bool {
-	found, tablesByKey := map[announcement]bool{}, map[string][]string{}
+var indexPattern = lazyregexp.New(`\[\d+\]`)
+
+func (e event) placeOf(f fieldrule.Field) eventField {
+	return eventField{e.eventType, indexPattern.ReplaceAllString(f.Rule, "[]")}
+}
+
+// announcedBy returns the rows that the event says are new, with nothing but their keys. An event of a type that has never named a
+// committed row announces none, because it may report a failure.
+func (b Background) announcedBy(e event) (rows []outboxrow.Change) {
+	if len(b.announced) == 0 {
+		return nil
+	}
+	for _, f := range e.fields {
+		for _, row := range b.announced[e.placeOf(f)] {
+			row.Row = outboxrow.Row{keyColumnOf(row)}
+			row.Row[0].Value = f.Value
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// announcedRows returns the fields that have had the key of a new row, with one such row of each table.
+func (p Pass) announcedRows() map[eventField][]outboxrow.Change {
 	if len(p.Undone) == 0 {
 		return nil
 	}
+	found, rowsByKey := map[eventField][]outboxrow.Change{}, map[string][]outboxrow.Change{}
 	for _, c := range p.Commits {
-		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return row.Adds() && len(row.Definition.Key) == 1 }) {
-			key := keyColumnOf(row).Value
-			tablesByKey[key] = lists.AppendNew(tablesByKey[key], row.Table)
+		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return row.Adds() && !mayHoldOutputs(row) }) {
+			if key := keyColumnOf(row).Value; key != "" {
+				rowsByKey[key] = append(rowsByKey[key], row)
+			}
 		}
 	}
 	for _, e := range eventsIn(p.Sent...) {
 		for _, f := range e.fields {
-			for _, table := range tablesByKey[f.Value] {
-				key := announcement{e.eventType, table}
-				found[key] = found[key] || len(f.Value) >= minNameLength || namesTable(f, table)
+			for _, row := range rowsByKey[f.Value] {
+				isNoChance := len(f.Value) >= minNameLength || f.Name == keyColumnOf(row).Name || namesTable(f, row.Table)
+				isKnown := slices.ContainsFunc(found[e.placeOf(f)], func(known outboxrow.Change) bool { return known.Table == row.Table })
+				if isNoChance && !isKnown {
+					found[e.placeOf(f)] = append(found[e.placeOf(f)], row)
+				}
 			}
 		}
 	}

@@ -34,11 +34,9 @@ type lesson struct {
 	// entry is what the request owes if the manifest says nothing.
 	entry  manifest.Route
 	judged *trial.Route
-	// newStates tells a payment from a cancellation at the same path, even if their events have one type.
-	newStates []string
-	// weaknesses tells two branches apart that owe the same.
-	weaknesses string
-	outbox     []string
+	// likeness is [route.Route.Likeness].
+	likeness string
+	outbox   []string
 	// rest is what the service has done before the request, about the earlier ones.
 	rest               route.Activity
 	isInStandingSystem bool
@@ -94,7 +92,7 @@ func (p *playback) tryUrgently(ctx context.Context, job lessonJob, failed *lesso
 	if !failed.rest.HasSentAllOf(l.Activity) {
 		return failed, nil
 	}
-	l.entry, l.weaknesses, l.Sent, l.Delivered, l.CallsByProgram = manifest.Route{}, "", nil, nil, nil
+	l.entry, l.likeness, l.Sent, l.Delivered, l.CallsByProgram = manifest.Route{}, "", nil, nil, nil
 	return l, nil
 }
 
@@ -155,7 +153,7 @@ func (p *playback) tryLessonOnce(ctx context.Context, job lessonJob, l *lesson) 
 	}
 	r, err := l.routeFor(manifest.Route{})
 	if err == nil {
-		l.entry, l.newStates, l.outbox, l.weaknesses = r.Entry(), r.NewStates(), r.Outbox, r.Weaknesses()
+		l.entry, l.outbox, l.likeness = r.Entry(), r.Outbox, r.Likeness()
 	}
 	return l, err
 }
@@ -288,24 +286,13 @@ func (l *lesson) isEmptyFailure() bool {
 	return l.failure != "" && len(outputs) == 0
 }
 
-// linesOf returns what tells the kinds of a route apart.
-func linesOf(entry manifest.Route) []string {
-	if len(entry.Owes) > 0 {
-		return entry.Owes
-	}
-	return entry.Once
-}
-
 func (l *lesson) doesAllOf(entry manifest.Route) bool {
-	lines := linesOf(entry)
-	return len(lines) > 0 && !slices.ContainsFunc(lines, func(line string) bool { return !slices.Contains(linesOf(l.entry), line) })
+	lines := route.LinesOf(entry)
+	return len(lines) > 0 && !slices.ContainsFunc(lines, func(line string) bool { return !slices.Contains(route.LinesOf(l.entry), line) })
 }
 
 func (l *lesson) isLike(other *lesson) bool {
-	textOf := func(x *lesson) string {
-		return fmt.Sprint(x.whyFailed != "", x.weaknesses, slices.Sorted(slices.Values(slices.Concat(x.entry.Decides, linesOf(x.entry), x.newStates))))
-	}
-	return textOf(l) == textOf(other)
+	return l.likeness == other.likeness && (l.whyFailed == "") == (other.whyFailed == "")
 }
 
 // routeFor returns what the request owes by the manifest's entry, which may be zero.
