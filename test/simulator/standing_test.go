@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -243,5 +244,17 @@ func TestASimulatedSlowPollerKeepsItsIntervalInAStandingSystem(t *testing.T) {
 		if want := map[Bug]properties.Verdict{NoBug: properties.Pass, LoopEndsOnError: properties.Fail}[bug]; err != nil || v.Verdict != want {
 			t.Errorf("%s: got %+v (%v), want %s", bug, v, err, want)
 		}
+	}
+}
+
+// The consumer's cache fails a cell of the batch. Only a control that does not boot can show that.
+func TestASimulatedControlOfABatchMeetsTheMemory(t *testing.T) {
+	d := ordinaryDraw()
+	d.pollEvery(5 * time.Second)
+	d.Broker, d.Redelivery, d.Outputs, d.RetryPause, d.HasPendingQuery = brokers.Redis, 5*time.Second, CallAndRow, 5*time.Second, false
+	d.Memory, d.UsesScheduler = Memory{AppCache: SkipsOutputs, Cursor: CursorOnID, HasConsumerCache: true}, true
+	d.Machine.HasRealClock, d.Machine.StartTime, d.CellSeed, d.FirstCellCount = true, 5*time.Second, 26257, 2
+	if err := (comparison{t.TempDir(), map[string]int{}}).compareOutbox(t.Context(), d); err != nil {
+		t.Error(err)
 	}
 }

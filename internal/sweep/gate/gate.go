@@ -94,10 +94,14 @@ func (s state) hasRepeatedFor(reasons ...Reason) bool {
 }
 
 func (s state) scenarioFor(r Reason) scenario.Scenario {
-	if r == StandingControl {
-		return s.trials[s.failureInStandingSystem()].Scenario.Calm()
+	if r != StandingControl {
+		return s.Scenario
 	}
-	return s.Scenario
+	control := s.trials[s.failureInStandingSystem()].Scenario.Calm()
+	if control.Pace.PilesUpOrders() { // that may need the first start of a relay, and a boot would end all memory
+		control.Pace = scenario.Stepwise
+	}
+	return control
 }
 
 // conclude chooses the trial that counts: one with a proven failure, else one whose failure nothing explains, else the final one.
