@@ -63,7 +63,7 @@ func (s Service) learn(index int) (*route.Route, error) {
 		return route.Learn(lesson, nil)
 	}
 	twin := s
-	twin.Routes, twin.Seed = slices.Clone(s.Routes), s.Seed+1
+	twin.Routes, twin.skippedIDs = slices.Clone(s.Routes), 5
 	twin.Routes[index].Bug = NoRouteBug
 	first, lessonOfTwin := twin.play(index, 0)
 	second, lesson := s.play(index, afterBranch)

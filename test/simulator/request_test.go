@@ -65,6 +65,7 @@ func (r *request) chooseIDs(rewindCount int) {
 }
 
 func (r *request) id(table string, n int, isNew bool) string {
+	n += r.service.skippedIDs
 	isNewInLesson := isNew && r.learned == nil && r.service.IDs != SmallIDs
 	sum := sha256.Sum256(fmt.Append(nil, r.service.Seed, table, isNewInLesson))
 	if isNew && r.service.IDs != SmallIDs {

@@ -26,6 +26,8 @@ type Service struct {
 	// Seed chooses the small numbers, and the order of the cells.
 	Seed uint64
 	Sharing
+	// skippedIDs keeps the rows of two requests in one pass apart.
+	skippedIDs int
 }
 
 // IDs says which keys the rows have.
