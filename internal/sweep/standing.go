@@ -49,7 +49,7 @@ func (m *memories) learnFrom(route string, trials []gate.Trial, d gate.Decision)
 	case trial.Refused:
 		known.refusalCount++
 		known.needsNewApp = known.needsNewApp || known.refusalCount > 1
-	case trial.MetLeftover, trial.PassedOverRow: // the boot has ended the process with that memory
+	case trial.MetLeftover, trial.MetOldCut, trial.PassedOverRow: // the boot has ended the process with that memory
 	case trial.NotStrayed:
 		known.needsBoot = known.needsBoot || d.IsRemembered
 	}

@@ -22,6 +22,7 @@ const (
 	Refused       Stray = "refused"         // the app has not taken the request
 	DidLess       Stray = "did-less"        // the app has taken it, and left out some of its changes
 	MetLeftover   Stray = "met-leftover"    // an earlier trial's event has come again, and no commit of this one accounts for it
+	MetOldCut     Stray = "met-old-cut"     // a consumer has connected again after an earlier trial's cut, and has left a message unacknowledged
 	PassedOverRow Stray = "passed-over-row" // no event is missing, but the relay has left an outbox row alone, which a new one might send
 )
 
@@ -29,6 +30,8 @@ const (
 type Past struct {
 	isSent map[routeEvent]bool
 	routes []string
+	// isCut has the links on which no connection has been opened since a cut.
+	isCut map[string]bool
 }
 
 type routeEvent struct{ route, id string }
@@ -37,7 +40,14 @@ type routeEvent struct{ route, id string }
 func (p *Past) Add(h []history.Event) {
 	name := h[0].Trial.Route
 	if p.isSent == nil {
-		p.isSent = map[routeEvent]bool{}
+		p.isSent, p.isCut = map[routeEvent]bool{}, map[string]bool{}
+	}
+	for _, e := range h {
+		if f := e.Fault; f != nil && f.What == history.FaultFired && f.Do == string(faults.Cut) {
+			p.isCut[f.On] = true
+		} else if e.Wire != nil && e.Wire.What == history.WireOpen {
+			delete(p.isCut, e.Wire.Link)
+		}
 	}
 	for _, m := range messagesIn(h) {
 		if p.isSent[routeEvent{name, m.EventID}] = true; !slices.Contains(p.routes, name) {
@@ -75,6 +85,9 @@ func (p *Past) FindStray(h []history.Event, a *route.Attribution) Stray {
 	if p.hasOtherRouteThan(v.Trial.Route) && slices.ContainsFunc(v.LatestReading(history.LedgerLog).Log, isUnreadable) {
 		return MetLeftover // this route's rules need not fit the event of another
 	}
+	if p.hasMetOldCut(v) {
+		return MetOldCut
+	}
 	var sums account
 	if a != nil {
 		sums = accountOfRoute(v, a)
@@ -92,6 +105,16 @@ func (p *Past) FindStray(h []history.Event, a *route.Attribution) Stray {
 		return PassedOverRow
 	}
 	return NotStrayed
+}
+
+// hasMetOldCut needs the new connection, because a consumer that stays broken after a cut has a bug. One that has recovered may take
+// its message again only after a time for which a trial without a fault of that consumer does not wait.
+func (p *Past) hasMetOldCut(v *history.View) bool {
+	hasReconnected := slices.ContainsFunc(v.Events, func(e history.Event) bool {
+		isOpen := e.Wire != nil && e.Wire.What == history.WireOpen
+		return isOpen && p.isCut[e.Wire.Link] && history.RoleOf(e.Wire.Link) == faults.Consumer
+	})
+	return hasReconnected && slices.ContainsFunc(v.LatestReading(history.LedgerBroker).Broker, func(b history.Backlog) bool { return b.Unacked > 0 })
 }
 
 // findStrayOfRequest says whether the first request has done less than it does in new processes, before any fault could hinder it. A

@@ -102,7 +102,7 @@ func (c comparison) trialCounter(isCorrect bool) func(trial.Outcome) {
 
 var nameByStray = map[trial.Stray]string{
 	trial.NotStrayed: "standing trials", trial.Refused: "refused requests", trial.DidLess: "requests that did less",
-	trial.MetLeftover: "leftovers", trial.PassedOverRow: "rows passed over",
+	trial.MetLeftover: "leftovers", trial.MetOldCut: "old cuts", trial.PassedOverRow: "rows passed over",
 }
 
 // compare returns an error if a verdict differs.
@@ -254,6 +254,18 @@ func TestASimulatedControlOfABatchMeetsTheMemory(t *testing.T) {
 	d.Broker, d.Redelivery, d.Outputs, d.RetryPause, d.HasPendingQuery = brokers.Redis, 5*time.Second, CallAndRow, 5*time.Second, false
 	d.Memory, d.UsesScheduler = Memory{AppCache: SkipsOutputs, Cursor: CursorOnID, HasConsumerCache: true}, true
 	d.Machine.HasRealClock, d.Machine.StartTime, d.CellSeed, d.FirstCellCount = true, 5*time.Second, 26257, 2
+	if err := (comparison{t.TempDir(), map[string]int{}}).compareOutbox(t.Context(), d); err != nil {
+		t.Error(err)
+	}
+}
+
+// The consumer's call fails on a connection that the first cell has cut, and it takes the message again only after five real minutes.
+func TestASimulatedOldCutChangesNoVerdict(t *testing.T) {
+	d := ordinaryDraw()
+	d.pollEvery(5 * time.Second)
+	d.Broker, d.Redelivery, d.Outputs, d.HasPendingQuery, d.HasOneOrder = brokers.Redis, 5*time.Minute, OnlyCall, false, true
+	d.Lease, d.LeaseTime, d.Renewal = LeaseInRow, 5*time.Second, time.Second
+	d.Machine.HasRealClock, d.Machine.StartTime, d.CellSeed, d.FirstCellCount = true, 5*time.Second, 2, 2
 	if err := (comparison{t.TempDir(), map[string]int{}}).compareOutbox(t.Context(), d); err != nil {
 		t.Error(err)
 	}
