@@ -22,6 +22,7 @@ import (
 
 // suppliedTopics is what [offer.supplyTopics] has last done. It needs [Recorder.drafting].
 type suppliedTopics struct {
+	// at precedes the creation, because a quick sender may succeed before that has returned.
 	at  time.Duration
 	why string
 	// uses are those that it has known.
@@ -92,11 +93,11 @@ func (o *offer) addTopics(ctx context.Context, uses brokerkey.Uses) bool {
 	if o.isSupplyOver || r.last.whyRestart != "" {
 		return false
 	}
-	why := r.AddTopics(uses)
+	at, why := o.Live.Elapsed(), r.AddTopics(uses)
 	if why == "" || !o.createDraftedTopics(ctx, why) {
 		return false
 	}
-	r.last.topics = suppliedTopics{o.Live.Elapsed(), why, uses}
+	r.last.topics = suppliedTopics{at, why, uses}
 	return true
 }
 
@@ -119,9 +120,9 @@ func (o *offer) addFurtherTopics(ctx context.Context, name string, uses brokerke
 	if o.isSupplyOver || r.last.whyRestart != "" {
 		return
 	}
-	why := strings.Join(r.FitFurtherTopics(map[string]brokerkey.Uses{name: uses}), " ")
+	at, why := o.Live.Elapsed(), strings.Join(r.FitFurtherTopics(map[string]brokerkey.Uses{name: uses}), " ")
 	if why != "" && o.createDraftedTopics(ctx, why) {
-		r.last.furtherTopics = append(r.last.furtherTopics, suppliedTopics{o.Live.Elapsed(), why, uses})
+		r.last.furtherTopics = append(r.last.furtherTopics, suppliedTopics{at, why, uses})
 	}
 }
 
