@@ -117,7 +117,9 @@ func (e event) isCopyOf(row write) bool {
 	isStored := func(f fieldrule.Field) bool {
 		return row.stored.has(f.Value) || slices.ContainsFunc(keysOf(row.Change), func(key string) bool { return strings.Contains(key, f.Value) })
 	}
-	body := lists.Keep(e.fields, func(f fieldrule.Field) bool { return strings.HasPrefix(f.Rule, "body:") && !timePattern.MatchString(f.Value) })
+	body := lists.Keep(e.fields, func(f fieldrule.Field) bool {
+		return strings.HasPrefix(f.Rule, "body:") && !timePattern.MatchString(f.Value)
+	})
 	return len(body) > 0 && len(lists.Keep(body, isStored)) == len(body)
 }
 

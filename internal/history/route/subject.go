@@ -89,7 +89,8 @@ func (d *decider) awaitsSubject(w write, e event) bool {
 	later := lists.Keep(d.writes[w.position+1:], func(s write) bool {
 		key := keyColumnOf(s.Change).Value
 		isNamedByBoth := len(key) >= minNameLength && e.has(key) && w.stored.has(key)
-		return s.commit > w.commit && s.Adds() && isNamedByBoth && !s.mayRecordSending()
+		isAddedLater := s.commit > w.commit && s.Adds()
+		return isAddedLater && isNamedByBoth && !s.mayRecordSending()
 	})
 	return w.Adds() && len(later) > 0 && !e.hasNewsOf(w, later)
 }
