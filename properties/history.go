@@ -89,6 +89,7 @@ type (
 	StoredID      = history.StoredID      // an id from one such message in a row of the database
 	Alteration    = history.Alteration    // rounded, shifted or other
 	RowEnd        = history.RowEnd        // what had become of an outbox row by the end
+	AppCall       = history.AppCall       // a call of a consumer to the app
 	DeadLetter    = history.DeadLetter    // an event in a dead-letter queue
 )
 
@@ -97,6 +98,7 @@ const (
 	KindTrial      = history.KindTrial
 	KindCall       = history.KindCall
 	KindAnswer     = history.KindAnswer
+	KindAppCall    = history.KindAppCall
 	KindWire       = history.KindWire
 	KindProcess    = history.KindProcess
 	KindFault      = history.KindFault

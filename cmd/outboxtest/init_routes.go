@@ -41,7 +41,7 @@ func (c *initCommand) findRoutesOfRecording(ctx context.Context, s *session.Sess
 	if err := c.saveRecording(file); err != nil {
 		return false, exit.BadInput("store the recording: %v", err)
 	}
-	return c.findRecordedRoutes(ctx, s, manifest.Requests{File: filepath.Base(file)}, path)
+	return c.findRecordedRoutes(ctx, s, manifest.Requests{File: filepath.Base(file), Port: c.recorder.OfferedPort()}, path)
 }
 
 // findRecordedRoutes first writes a manifest without the key routes, unless there is one already, so that an interrupt keeps the work.

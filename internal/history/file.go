@@ -89,6 +89,7 @@ func CheckPayload(e Event) error {
 		{KindCall, e.Call != nil},
 		{KindAnswer, e.Answer != nil},
 		{KindSkip, e.Skip != nil},
+		{KindAppCall, e.AppCall != nil},
 		{KindWire, e.Wire != nil},
 		{KindProcess, e.Process != nil},
 		{KindRun, e.Run != nil},

@@ -31,6 +31,7 @@ const (
 	KindCall       Kind = "call"       // the app was asked for an order
 	KindAnswer     Kind = "answer"     // the app answered, or the harness stopped waiting for it
 	KindSkip       Kind = "skip"       // the harness gave up on placing some of the planned orders
+	KindAppCall    Kind = "app_call"   // a consumer called the app, or got its answer
 	KindWire       Kind = "wire"       // a proxy forwarded, held or dropped something
 	KindProcess    Kind = "process"    // a process started, became ready or ended
 	KindRun        Kind = "run"        // a run of a scheduled relay began or ended
@@ -72,6 +73,7 @@ type Event struct {
 	Probe   *Probe     `json:"probe,omitempty"`
 	Drain   *Drain     `json:"drain,omitempty"`
 	Problem string     `json:"problem,omitempty"`
+	AppCall *AppCall   `json:"app_call,omitempty"`
 	// Alarm is set only if the manifest has an alarm.
 	Alarm *AlarmReading `json:"alarm,omitempty"`
 	// Segment is the number of the segment that begins. The trial's second segment has the number 1.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -31,8 +32,9 @@ type Observed struct {
 	// BusyTime is the part of all pauses in which the service was at work.
 	BusyTime time.Duration
 
-	deliveryHolds  []*wire.MessageHold
-	forgottenCount int
+	deliveryHolds    []*wire.MessageHold
+	heldAppCallCount atomic.Int64
+	forgottenCount   int
 	// stuckCountByConsumer counts the messages that a consumer has left unacknowledged through several deliveries.
 	stuckCountByConsumer map[string]int
 
@@ -163,7 +165,7 @@ func (o *Observed) TrafficCount() int {
 // Pause skips at most one step if the service is idle, and otherwise lets it work for a moment.
 func (o *Observed) Pause(ctx context.Context, step time.Duration) error {
 	const moment = 20 * time.Millisecond
-	begin, isHolding := time.Now(), slices.ContainsFunc(o.deliveryHolds, (*wire.MessageHold).IsHeld)
+	begin, isHolding := time.Now(), slices.ContainsFunc(o.deliveryHolds, (*wire.MessageHold).IsHeld) || o.heldAppCallCount.Load() > 0
 	if !isHolding {
 		if hasSkipped, err := o.SkipIfIdle(ctx, step); hasSkipped || err != nil {
 			return cmp.Or(err, o.Err())

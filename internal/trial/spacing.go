@@ -25,6 +25,7 @@ func (o *Observed) SpaceDeliveries(ctx context.Context) (stop func()) {
 	}
 	o.deliveryHolds = holds
 	ctx, cancel := context.WithCancel(ctx)
+	o.Instances.BeforeAppCall.Store(new(func() { o.awaitTurnAtApp(ctx) }))
 	var spacing sync.WaitGroup
 	var releasedAt []time.Duration
 	spacing.Go(func() {
@@ -39,10 +40,21 @@ func (o *Observed) SpaceDeliveries(ctx context.Context) (stop func()) {
 		}
 	})
 	return sync.OnceFunc(func() {
+		o.Instances.BeforeAppCall.Store(nil)
 		cancel()
 		spacing.Wait()
 		o.postponeDeliveries(first, append([]time.Duration{0}, releasedAt...))
 	})
+}
+
+// awaitTurnAtApp lets the app finish the request and its relay's marks, so that its next commits are those of a consumer's call.
+func (o *Observed) awaitTurnAtApp(ctx context.Context) {
+	const belowUsualTimeouts = 2 * time.Second
+	o.heldAppCallCount.Add(1)
+	defer o.heldAppCallCount.Add(-1)
+	ctx, cancel := context.WithTimeout(ctx, belowUsualTimeouts)
+	defer cancel()
+	o.AwaitIdle(ctx, belowUsualTimeouts)
 }
 
 // HoldDeliveryToApp keeps a consumer inside the app waiting until the request has done all that it can, or until stop is called.

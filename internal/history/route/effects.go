@@ -29,7 +29,10 @@ func (r *Route) learnEffects(l Lesson) {
 			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the rows that the %s commits for the messages that it takes itself", program))
 			continue
 		}
-		record := footprint.Record{Deliveries: deliveries[program], Commits: l.commitsFor(program), Calls: l.CallsByProgram[program], MachineNames: l.Background.MachineNames}
+		if slices.ContainsFunc(l.Commits, func(c Commit) bool { return c.Caller == program && c.Program != program }) {
+			r.Doubt = fmt.Sprintf("lets %s call the app, and the app's commits cannot be counted for a consumer with its own database", program)
+		}
+		record := footprint.Record{Deliveries: deliveries[program], Commits: l.commitsFor(program, r.Outbox), Calls: l.CallsByProgram[program], MachineNames: l.Background.MachineNames}
 		record.TablesAboutEvents, record.TablesKeyedByEvents = l.tablesOf(program, event.isInRow), l.tablesOf(program, event.isKeyOfRow)
 		if learned := footprint.IgnoreLogs(footprint.Learn(record), record); len(learned) > 0 {
 			r.Effects[program] = learned
@@ -75,10 +78,14 @@ func (l Lesson) tablesOf(program faults.Role, fits func(event, outboxrow.Change)
 	return tables
 }
 
-func (l Lesson) commitsFor(program faults.Role) []footprint.Commit {
+// commitsFor leaves out the marks that a relay inside the app has made while the program was calling the app.
+func (l Lesson) commitsFor(program faults.Role, outbox []string) []footprint.Commit {
 	commits, isScratch := []footprint.Commit{{Changes: l.EarlierRows}}, l.scratchTablesOf(program)
 	for _, c := range l.Commits {
 		own := lists.Keep(c.Changes, func(row outboxrow.Change) bool { return !l.Background.Changes[changeOf(row)] && !isScratch[row.Table] })
+		if c.Caller != "" {
+			own = lists.Keep(own, func(row outboxrow.Change) bool { return row.Adds() || !slices.Contains(outbox, row.Table) })
+		}
 		commits = append(commits, footprint.Commit{At: c.At, IsOwn: c.Program == program, Changes: own})
 	}
 	return commits

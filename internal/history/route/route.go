@@ -129,6 +129,8 @@ type Commit struct {
 	// Instance and Program are empty if the traffic does not show who has committed it.
 	Instance string
 	Program  faults.Role
+	// Caller is the consumer for whose call the app has committed it. That is the Program too, unless it has a database of its own.
+	Caller faults.Role
 	// MayBeOfHandler means that the app has committed it after a delivery, in a process that had no request.
 	MayBeOfHandler bool
 	Changes        []outboxrow.Change

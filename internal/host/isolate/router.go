@@ -42,7 +42,10 @@ type Routes struct {
 	// AppPorts is empty unless the program may call the app. Connections to these ports on any host lead there, unless they
 	// speak the protocol of one of the proxies. They need DialApp or DialAll.
 	AppPorts []int
-	DialApp  func(context.Context) (net.Conn, error)
+	// PublicPort is like those, but only on localhost. The owner's clients reach the app there.
+	PublicPort int
+	// DialApp returns a connection that has the method CloseWrite.
+	DialApp func(context.Context) (net.Conn, error)
 	// HandOver takes a connection that leads to [LedToDatabase] or [LedToBroker], with the bytes that have been read from
 	// it already. It must close the connection in the end, and let the answers follow the server.
 	HandOver func(a Attempt, client net.Conn, firstBytes []byte, answers *Answers)
@@ -55,7 +58,8 @@ type Routes struct {
 }
 
 func (r Routes) isAtApp(a Attempt) bool {
-	return slices.Contains(r.AppPorts, a.Port) || r.DialApp != nil && a.Port == portOf(AppAddr)
+	isPublic := a.Port == r.PublicPort && a.Host == "localhost"
+	return slices.Contains(r.AppPorts, a.Port) || r.DialApp != nil && (isPublic || a.Port == portOf(AppAddr))
 }
 
 // router leads each connection of a namespace to its place, and remembers the attempts.
@@ -265,7 +269,7 @@ func (r *router) forward(client stream, firstBytes []byte, dial func(context.Con
 		reset(client)
 		return
 	}
-	service := conn.(*net.TCPConn)
+	service := conn.(stream)
 	closeBoth := func() { _, _ = client.Close(), service.Close() }
 	defer closeBoth()
 	defer context.AfterFunc(r.ctx, closeBoth)()

@@ -121,6 +121,16 @@ func (r *Recorder) listen(appPort int) (err error) {
 	return nil
 }
 
+// portOfClients is 0 while that port is not known, and for a list.
+func (r *Recorder) portOfClients() int {
+	r.drafting.Lock()
+	defer r.drafting.Unlock()
+	if r.proxy == nil {
+		return 0
+	}
+	return r.proxy.UsedPort()
+}
+
 // Close ends the command, and frees the port.
 func (r *Recorder) Close() {
 	if r.command != nil {

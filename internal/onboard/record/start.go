@@ -109,6 +109,10 @@ func (o *offer) hasAppStarted() bool {
 
 // isCallToApp lets a worker's HTTP call wait until the app's port is known.
 func (o *offer) isCallToApp(ctx context.Context, a isolate.Attempt) bool {
+	if a.Host == "localhost" && a.Role != manifest.RoleRelay && a.Port == o.recorder.portOfClients() {
+		o.Live.Instances.UsePublicPort(a.Port)
+		return true
+	}
 	if faults.Role(a.Role).Base() != faults.Consumer || a.Protocol != isolate.ProtocolHTTP || o.hasAppStarted() {
 		return false
 	}

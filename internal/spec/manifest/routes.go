@@ -16,6 +16,7 @@ import (
 // Requests says where the owner's requests come from. Exactly one of Run, File and Send is set. See docs/guides/init.md.
 type Requests struct {
 	// Run is a command that sends them to localhost at Port, such as the end-to-end tests. Dir is its working directory.
+	// With any source, an isolated app or consumer reaches the app at Port too.
 	Run  []string `yaml:"run,omitempty"`
 	Dir  string   `yaml:"dir,omitempty"`
 	Port int      `yaml:"port,omitempty"`
@@ -143,10 +144,10 @@ func checkRequestSource(t Target, f *problemList) {
 		f.add("requests", "the app takes no requests, because it has stdio or sql; leave one of them out")
 	case brokers.Of(t.Broker.Kind).IsAbsent:
 		f.add("requests", "a route owes messages, and this service has no broker; write app.place and handlers instead")
-	case len(r.Run) > 0 && (r.Port < 1 || r.Port > math.MaxUint16):
-		f.add("requests.port", "write the port to which the command sends its requests, from 1 to %d", math.MaxUint16)
-	case len(r.Run) == 0 && (r.Port != 0 || r.Dir != ""):
-		f.add("requests", "port and dir belong to run; leave them out")
+	case len(r.Run) > 0 && r.Port == 0, r.Port < 0, r.Port > math.MaxUint16:
+		f.add("requests.port", "write the port to which the requests are sent, from 1 to %d", math.MaxUint16)
+	case len(r.Run) == 0 && r.Dir != "":
+		f.add("requests", "dir belongs to run; leave it out")
 	case len(r.Send) > 0:
 		checkRequests("requests.send", r.Send, t.namesSavedBySetup(), setupTemplateScope, f)
 	}

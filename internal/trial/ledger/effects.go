@@ -314,9 +314,14 @@ func (r *Reader) findOwnCommits(c *ConsumerFootprint, decoded []database.Commit)
 		footprint.GiveToHandlers(c.commits, r.Commits.OrderTable)
 	case c.DB.Owner() != "":
 	case r.isFinalReading(), slices.ContainsFunc(c.commits, c.mayBeUnmatchedEffect):
-		for i, tx := range r.Commits.MatchToExchanges(history.NewView(r.Recorder.History()), decoded) {
-			c.commits[i].IsOwn = tx.CommittedBy.Program() == c.Program
-			c.commits[i].IsContested = c.commits[i].IsOwn && len(tx.Rivals) > 0 || slices.Contains(tx.Rivals, c.Program)
+		view := history.NewView(r.Recorder.History())
+		callersOf := view.AppCallers()
+		for i, tx := range r.Commits.MatchToExchanges(view, decoded) {
+			callers := callersOf(tx.CommittedBy)
+			isCalled, mayBeCalled := slices.Contains(callers.Waiting, c.Program), slices.Contains(callers.Earlier, c.Program)
+			c.commits[i].IsOwn = tx.CommittedBy.Program() == c.Program || isCalled
+			hasRival := c.commits[i].IsOwn && len(tx.Rivals) > 0 || slices.Contains(tx.Rivals, c.Program)
+			c.commits[i].IsContested = hasRival || (isCalled || mayBeCalled) && callers.Only() != c.Program
 			c.commits[i].IsOfHost = tx.CommittedBy.Process() == r.Recorder.Guests.ProcessOf(c.Program)
 		}
 	}

@@ -77,9 +77,13 @@ func (c *CommitLog) toRawCommits(ctx context.Context, decoded []database.Commit,
 	}
 	if withAuthors {
 		view := history.NewView(c.Recorder.History())
-		isHandlerWork := view.HandlerWorkInApp()
+		isHandlerWork, callersOf := view.HandlerWorkInApp(), view.AppCallers()
 		for i, tx := range c.MatchToExchanges(view, decoded) {
 			commits[i].Instance, commits[i].Program, commits[i].MayBeOfHandler = tx.CommittedBy.Instance(), tx.CommittedBy.Program(), isHandlerWork(tx.CommittedBy)
+			caller := callersOf(tx.CommittedBy).Only()
+			if commits[i].Caller = caller; caller != "" && database.Of(c.DB, string(caller)).Owner() == "" {
+				commits[i].Program = caller
+			}
 		}
 	}
 	return commits, nil

@@ -128,7 +128,7 @@ func (r *Recorder) append(e properties.Event) {
 		r.callCount++
 	}
 	limit := history.MaxEventsWith(r.callCount)
-	if e.Kind == properties.KindWire && (r.reachedLimit > 0 || len(r.events) >= limit) {
+	if isTraffic := e.Wire != nil || e.AppCall != nil; isTraffic && (r.reachedLimit > 0 || len(r.events) >= limit) {
 		r.reachedLimit = cmp.Or(r.reachedLimit, limit)
 		return
 	}

@@ -75,6 +75,8 @@ func (f *forwarders) close() {
 	f.goroutines.Wait()
 }
 
+type halfCloser interface{ CloseWrite() error }
+
 // forward copies both directions until both have ended. A client that has only finished writing still gets its reply.
 func forward(ctx context.Context, client net.Conn, dial func(context.Context) (net.Conn, error)) {
 	server, err := dial(ctx)
@@ -87,7 +89,7 @@ func forward(ctx context.Context, client net.Conn, dial func(context.Context) (n
 	defer context.AfterFunc(ctx, closeBoth)()
 	copyAll := func(to, from net.Conn) {
 		_, err := io.Copy(to, from)
-		if tcp, ok := to.(*net.TCPConn); !ok || err != nil || tcp.CloseWrite() != nil {
+		if tcp, ok := to.(halfCloser); !ok || err != nil || tcp.CloseWrite() != nil {
 			closeBoth()
 		}
 	}

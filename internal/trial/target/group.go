@@ -41,6 +41,8 @@ type Group struct {
 	Board *wire.Board
 	// Pooler is nil unless an instance is behind PgBouncer. [Launcher.AddInstancesToGroup] starts it.
 	Pooler *pgbouncer.Pooler
+	// BeforeAppCall may hold a function that delays a consumer's call to the app.
+	BeforeAppCall atomic.Pointer[func()]
 	// RecordEvent adds an event to the history.
 	RecordEvent func(properties.Event)
 	// OnLaunch is told the id of each process that starts outside a container. The function may be nil.
@@ -78,6 +80,7 @@ type Group struct {
 	setupStepsDone      int
 	lines               []switchboardLine
 	receivers           receiver.Balancer
+	appCallCount        atomic.Int64
 	appForwarders       forwarders
 	instances           atomic.Pointer[[]*Instance] // in the order in which they start
 	logsDir             string

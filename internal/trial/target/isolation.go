@@ -124,8 +124,12 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 		entrance.Admit(client, firstBytes, followed(logIn, answers))
 	}
 	routes.Destinations, routes.OfferTLS = s.destinations, s.tlsOffer()
-	if s.dialApp != nil {
-		routes.DialApp, routes.AppPorts = s.dialApp, []int{l.Target.App.Port}
+	routes.DialApp = s.dialApp
+	if s.dialApp != nil && s.role != manifest.RoleApp { // the app may call other hosts at its own port
+		routes.AppPorts = []int{l.Target.App.Port}
+	}
+	if l.Target.Requests != nil {
+		routes.PublicPort = l.Target.Requests.Port
 	}
 	if _, hasBroker := s.entrances[faults.Broker]; hasBroker {
 		routes.Broker = isolate.Protocol(s.brokerKind())

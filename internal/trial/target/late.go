@@ -96,6 +96,13 @@ func (g *Group) UseAppPort(port int) {
 	}
 }
 
+// UsePublicPort says at which port the owner's clients reach the app.
+func (g *Group) UsePublicPort(port int) {
+	for _, in := range g.isolated() {
+		in.isolation.namespace.ChangeRoutes(func(r *isolate.Routes) { r.PublicPort = port })
+	}
+}
+
 // AddServers starts the servers that next has beyond the last target, and leads the group's instances to them. It tells onBroker each
 // stream that takes the place of the first one. Two calls must not overlap.
 func (l *Launcher) AddServers(ctx context.Context, g *Group, next targets.Target, onBroker func(broker.Stream)) error {
