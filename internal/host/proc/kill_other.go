@@ -29,6 +29,8 @@ func findByEnvMarker(string) (map[int]uint64, error) {
 // descendants returns nil, because this system has no /proc.
 func descendants(...int) []processIdentity { return nil }
 
+func signalAllButWorkers(int, syscall.Signal) bool { return false }
+
 // killDescendants does nothing, because no descendant is known.
 func killDescendants([]processIdentity) {}
 

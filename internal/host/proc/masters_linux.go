@@ -22,6 +22,24 @@ func ForkedWorkers(pids []int) (workers []Worker) {
 	return workers
 }
 
+// signalAllButWorkers signals the other members of a process group, and reports whether that has forked workers. If not, it does nothing.
+func signalAllButWorkers(leader int, signal syscall.Signal) bool {
+	workers := ForkedWorkers([]int{leader})
+	if len(workers) == 0 {
+		return false
+	}
+	var r procReader
+	for _, member := range descendants(leader) {
+		group, err := syscall.Getpgid(member.pid)
+		isWorker := slices.ContainsFunc(workers, func(w Worker) bool { return w.own == member })
+		if err == nil && group == leader && !isWorker {
+			r.signal(member, signal)
+		}
+	}
+	_ = syscall.Kill(leader, signal) // it may have just ended
+	return true
+}
+
 // IsReplaced reports whether the worker has ended and its master has not.
 func (w Worker) IsReplaced() bool {
 	var r procReader

@@ -282,8 +282,16 @@ func (p *Process) Signal(signal syscall.Signal) error {
 	return nil
 }
 
-// RequestStop is [Process.Signal] with [Spec.StopSignal].
-func (p *Process) RequestStop() error { return p.Signal(p.stopSignal) }
+// RequestStop is [Process.Signal] with [Spec.StopSignal]. It spares the forked workers of a pool, which only their master stops in a
+// container.
+func (p *Process) RequestStop() error {
+	p.mu.Lock()
+	hasPool := !p.hasExited && signalAllButWorkers(p.pid, p.stopSignal)
+	if p.mu.Unlock(); hasPool {
+		return nil
+	}
+	return p.Signal(p.stopSignal)
+}
 
 // Stdin returns a writer for the process's standard input, or nil if [Spec.PipeStdin] is false. Closing the writer
 // sends end-of-file to the process. The writer is closed automatically when the process ends.
