@@ -25,7 +25,8 @@ const (
 	FirstRoute Anchor = "first-route"
 	// FirstEffect is the moment before a consumer first commits something after a delivery.
 	FirstEffect Anchor = "first-effect"
-	// FirstOutputs is [FirstEffect], and the moment before a consumer's first call to each destination.
+	// FirstOutputs is [FirstEffect], and the moment before a consumer's first call to each destination. If a request leads to
+	// several kinds of job, the outputs of the later ones follow.
 	FirstOutputs Anchor = "first-outputs"
 	// FirstEffects consists of two points: the point of [FirstEffect], and the same consumer's first effect on a
 	// second connection. Both points are needed, because timing decides which of two messages is processed first.
@@ -69,6 +70,8 @@ type anchorSite struct {
 	nextPoint *faults.Point
 	// link is the link of the recorded exchange. It names one instance, even if the point matches any replica.
 	link faults.Link
+	// isOfLaterJob is [Cell.IsOfLaterJob].
+	isOfLaterJob bool
 }
 
 // anchorLocator finds the places in one recorded run that match an anchor.
@@ -97,7 +100,8 @@ func (l *anchorLocator) findSitesWithOneConsumer(a Anchor) []anchorSite {
 		sites := l.firstEffectSites()
 		return sites[:min(1, len(sites))]
 	case FirstOutputs:
-		return append(l.findSitesWithOneConsumer(FirstEffect), l.firstCallSites()...)
+		first := append(l.findSitesWithOneConsumer(FirstEffect), l.firstCallSites()...)
+		return append(first, l.outputsOfLaterJobs(first)...)
 	case FirstEffects:
 		if sites := l.firstEffectSites(); len(sites) > 0 {
 			return sites

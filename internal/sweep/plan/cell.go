@@ -30,6 +30,8 @@ type Cell struct {
 	IsOffPath bool
 	// ServesOrder is true if the recorded exchange of the fault has named an order. The fault must hit such an exchange.
 	ServesOrder bool
+	// IsOfLaterJob is true for an outage that begins when a consumer may have done another kind of job for the same request.
+	IsOfLaterJob bool
 	// FollowsClaim is true for a cell of the quick plan that kills the relay, or fails its database, between its claim and its last output.
 	// If that claim is the row's mark, all such cells lose the event alike.
 	FollowsClaim bool

@@ -31,7 +31,7 @@ func (l *anchorLocator) jobAtWorkSites() (sites []anchorSite) {
 	for _, e := range jobStartsOn(l.run.typicalPath(l.run.finder().Of), l.options) {
 		sites = append(sites, l.siteOnAnyReplica(e, faults.After))
 	}
-	return sites
+	return append(sites, l.forEachConsumer((*anchorLocator).startsOfLaterJobs)...)
 }
 
 // addQuickStopsAtWork adds the faults of [JobAtWork] as plain cells, which take no longer than a kill.

@@ -174,7 +174,7 @@ func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (ce
 			continue
 		}
 		c := in.cellAround(f, row.withMinOrders(l.run.Run), s)
-		c.ServesOrder = l.run.servesOrder(*c.Fault.At)
+		c.ServesOrder, c.IsOfLaterJob = l.run.servesOrder(*c.Fault.At), s.isOfLaterJob
 		if c.CatalogueRowName = row.Name; in.Restart == faults.BackendsLinger {
 			c.Rank = rankLingeringKill
 		}
