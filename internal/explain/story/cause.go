@@ -337,6 +337,9 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 	case stoppedForGood: // a relay that the next order woke keeps this name, because lists of known failures have it
 		if c.recovery.onlyWaitsForNotifications() {
 			cause.What, cause.Mend = noFallbackPoll().What, noFallbackPoll().Mend
+		} else if c.recovery.listensAgainAfterCommit() {
+			cause.What = "The relay reads only when it is notified, and it was not listening when the row committed."
+			cause.Mend = "Read all unsent rows after each LISTEN, and also on a timer."
 		} else if c.probes.cameWithNextOrder() {
 			cause.What, cause.Mend = "After a broken connection the relay keeps running, but does not query "+c.database.Noun+" until the next order.", "Poll again soon after every error."
 		}

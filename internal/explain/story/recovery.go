@@ -37,6 +37,15 @@ func (r recoveryChecks) onlyWaitsForNotifications() bool {
 		})
 }
 
+// listensAgainAfterCommit reports whether the publisher has subscribed to notifications after its broken connection, too late for the order.
+func (r recoveryChecks) listensAgainAfterCommit() bool {
+	t := r.publisher.trace
+	cut := t.firstFault(faults.Relay, faults.Cut)
+	return cut != nil && r.anyAfter(cut, func(x *history.Exchange) bool {
+		return x.SentKind() == label.KindListen && x.Succeeded() && x.SentAt() > t.orderCommit.At
+	})
+}
+
 // publishesOnlyAfterRestart reports whether the relay neither published nor claimed the row between a broken connection
 // and the restart that brought the event. Its other work, such as a metric or a leader's lease, may have gone on.
 func (r recoveryChecks) publishesOnlyAfterRestart() bool {
