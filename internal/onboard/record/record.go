@@ -220,10 +220,11 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Fin
 	r.TakeConsumers(found)
 	r.dropUndialedReceivers(found.Attempts)
 	r.assignRoles(r.last.seen)
+	whyTopics := r.takeTopicsOfRelay(found.Destinations)
 	r.chooseFirstDestination(found.Attempts, r.last.seen)
 	r.ApplyEnv()
 	r.ListNotStarted()
-	r.outcome.WhyOutdated = r.whyOutdated(found.Attempts)
+	r.outcome.WhyOutdated = cmp.Or(r.whyOutdated(found.Attempts), whyTopics)
 	return nil, r.last.unusable
 }
 

@@ -151,6 +151,22 @@ func (o *offer) askForRestart(why string) {
 	r.last.whyRestart = cmp.Or(r.last.whyRestart, why)
 }
 
+// takeTopicsOfRelay follows the choice of the roles. Until then the relay may have run as a consumer, whose messages need no topic, and a
+// broker drops some without a refusal. It returns why the recording is outdated, or "".
+func (r *Recorder) takeTopicsOfRelay(uses brokerkey.Uses) (why string) {
+	uses = slices.Clone(uses)
+	for i, u := range uses {
+		isOfRelay := func(m route.Message) bool { return m.Topic == u.Name && r.outcome.ProgramOf(m.Program) == faults.Relay }
+		if u.Role == faults.Consumer && slices.ContainsFunc(r.last.observed.Sent(), isOfRelay) {
+			uses[i].Role = faults.Relay
+		}
+	}
+	if r.TakeTopics(uses) == "" || r.IsGiven(service.Topic.Key()) {
+		return ""
+	}
+	return "the broker did not keep the relay's messages during the recording"
+}
+
 // checkRefusedWereSent asks for another start unless each message that has lacked its topic was sent again. What would have followed
 // from it may need a further server.
 func (o *offer) checkRefusedWereSent() {

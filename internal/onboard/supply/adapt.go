@@ -34,7 +34,7 @@ func (sup *Supplier) adapt(ctx context.Context, f *watch.Findings) (why string, 
 		return why, nil
 	}
 	if sup.needsOtherTopics(f.Destinations) {
-		return sup.takeBroker(f), nil
+		return sup.TakeTopics(f.Destinations), nil
 	}
 	if f.WasStopped {
 		sup.createsTopicsLate = true
@@ -165,12 +165,12 @@ func (sup *Supplier) AddTopics(uses brokerkey.Uses) (why string) {
 	if own := sup.Draft.Manifest.Broker; !sup.needsOtherTopics(uses) || uses.Fit(own).Broker.Stream != own.Stream {
 		return ""
 	}
-	return sup.takeBroker(&watch.Findings{Destinations: uses})
+	return sup.TakeTopics(uses)
 }
 
-// takeBroker sets the topics, exchanges or queues that the service has used, and returns what was seen.
-func (sup *Supplier) takeBroker(f *watch.Findings) string {
-	proposal := f.Destinations.Fit(sup.Draft.Manifest.Broker)
+// TakeTopics sets the topics, exchanges or queues that the service has used, and returns what was seen.
+func (sup *Supplier) TakeTopics(uses brokerkey.Uses) string {
+	proposal := uses.Fit(sup.Draft.Manifest.Broker)
 	var why []string
 	for _, r := range proposal.Reasons {
 		why = append(why, strings.ToUpper(r.What[:1])+r.What[1:]+".")

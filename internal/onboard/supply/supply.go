@@ -145,7 +145,7 @@ func (sup *Supplier) OptionsFor(target targets.Target) watch.Options {
 // TakeServers puts into the draft how the service has used its database and its broker.
 func (sup *Supplier) TakeServers(f *watch.Findings) {
 	m, d := &sup.Draft.Manifest, &sup.Draft
-	if sup.takeBroker(f); f.HasCreatedTables && len(m.Schema.Run) == 0 && !sup.IsGiven(service.Schema.Key()) {
+	if sup.TakeTopics(f.Destinations); f.HasCreatedTables && len(m.Schema.Run) == 0 && !sup.IsGiven(service.Schema.Key()) {
 		m.Schema.ByApp = true
 		d.Notes[service.Schema.Key()] = append(d.Notes[service.Schema.Key()], "The service created tables when it started.")
 	}
