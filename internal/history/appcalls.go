@@ -18,6 +18,17 @@ type AppCall struct {
 	IsAnswer bool  `json:"is_answer,omitempty"`
 }
 
+// CallersOfApp has each program with an [AppCall].
+func CallersOfApp(h []Event) map[faults.Role]bool {
+	hasCalled := map[faults.Role]bool{}
+	for _, e := range h {
+		if e.AppCall != nil {
+			hasCalled[e.AppCall.Program] = true
+		}
+	}
+	return hasCalled
+}
+
 // Callers says for which consumers the app may have made a commit.
 type Callers struct {
 	// Waiting has the programs that were waiting for the app when the transaction began.

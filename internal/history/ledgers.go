@@ -177,8 +177,14 @@ type Message struct {
 	Content string `json:"content,omitempty"`
 	// ContentWithoutID is set if Content depends on the event's id, as it does on a serial number in the body. It leaves that id out too.
 	ContentWithoutID string `json:"content_without_id,omitempty"`
-	Unread           string `json:"unread,omitempty"`
+	// RepeatKey is set if the event has no id of its own, so that a receiver can only go by the id of the message. It is a digest of that
+	// id, or [NoRepeatKey].
+	RepeatKey string `json:"repeat_key,omitempty"`
+	Unread    string `json:"unread,omitempty"`
 }
+
+// NoRepeatKey is [Message.RepeatKey] for a message without an id.
+const NoRepeatKey = "none"
 
 // FixForUnreadableMessage names the keys that may help with a [Message] in which no order was found.
 const FixForUnreadableMessage = "set event.format for a body that is encoded, event.each for a batch, or event.when to leave out what is no event"

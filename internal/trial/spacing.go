@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/wire"
@@ -77,6 +78,44 @@ func (o *Observed) HoldDeliveryToApp(ctx context.Context) (stop func()) {
 		cancel()
 		holding.Wait()
 	}
+}
+
+// AfterEachCommit calls look with all that the service has done, while the app waits for the answer to a commit. Until stop has
+// returned, nothing else may use the database.
+func (o *Observed) AfterEachCommit(ctx context.Context, look func(route.Activity) error) (stop func() error) {
+	hold, stopped, result := o.trial.proxyBoard.HoldCommitAnswers(faults.App), make(chan struct{}), make(chan error, 1)
+	lookUntilStop := func() error {
+		defer func() { hold.Release() }()
+		for {
+			select {
+			case <-stopped:
+				return nil
+			case <-hold.Held():
+			}
+			last := hold
+			hold = o.trial.proxyBoard.HoldCommitAnswers(faults.App)
+			err := o.lookAtCommits(ctx, look)
+			if last.Release(); err != nil {
+				return err
+			}
+		}
+	}
+	go func() { result <- lookUntilStop() }()
+	return func() error {
+		close(stopped)
+		return <-result
+	}
+}
+
+func (o *Observed) lookAtCommits(ctx context.Context, look func(route.Activity) error) error {
+	if err := o.DB.FlushCommits(ctx); err != nil {
+		return err
+	}
+	done, err := o.Activity(ctx, 0, false)
+	if err != nil {
+		return err
+	}
+	return look(done)
 }
 
 // postponeDeliveries gives the deliveries from that index the times at which the consumers got them. The proxies saw them earlier.

@@ -187,6 +187,12 @@ func (s State) WithWorkOf(later State, tables []string, took time.Duration) *Sta
 	return &later
 }
 
+// WithRowsOf returns the state with some tables of a later one.
+func (s State) WithRowsOf(later State, tables []string) *State {
+	s.contentByOwner = s.WithWorkOf(later, tables, 0).contentByOwner
+	return &s
+}
+
 // leadOfUrgentRequest is how long before its state's time an urgent request's system boots, so that the start does not use up the
 // request's seconds.
 const leadOfUrgentRequest = time.Minute

@@ -90,6 +90,14 @@ func (b *Board) HoldPublishes(role faults.Role, except ...faults.Server) *Messag
 	})
 }
 
+// HoldCommitAnswers keeps a role from hearing that its transactions have committed, until Release is called.
+func (b *Board) HoldCommitAnswers(role faults.Role) *MessageHold {
+	return b.addMessageHold(func(c *conn, m numberedEvent) bool {
+		isOnLink := c.link.name.Is(role) && c.link.name.Server == faults.Postgres
+		return isOnLink && m.event.Kind == frame.Reply && m.event.TransactionOutcome == "commit"
+	})
+}
+
 // HoldRequestWhere holds back the first request on the link that the function selects, until Release is called. The function
 // gets the number of the request's connection. The Board calls it while it holds its lock.
 func (b *Board) HoldRequestWhere(name faults.Link, selects func(conn int, request label.Label) bool) *MessageHold {

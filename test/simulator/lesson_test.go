@@ -46,29 +46,65 @@ func (s Service) play(index int, begin time.Duration) (route.Pass, route.Lesson)
 }
 
 func (r *request) secondCopy() *route.Activity {
-	if !r.IsRetried {
+	if !r.IsRetried && !r.IsGuarded {
 		return nil
 	}
-	again := &route.Activity{}
-	for _, s := range lists.Keep(r.steps(), func(s step) bool { return !s.isPreparation && len(s.rows) > 0 }) {
-		again.Commits = append(again.Commits, route.Commit{Program: faults.App, Changes: s.rows})
+	return new(r.copyAfter(r.steps()))
+}
+
+// copyAfter returns what a copy of the request commits after the steps of an earlier one.
+func (r *request) copyAfter(done []step) route.Activity {
+	if r.IsGuarded && slices.ContainsFunc(done, func(s step) bool { return len(s.changes) > 0 }) {
+		return route.Activity{}
 	}
-	return again
+	var steps []step
+	for i, s := range r.steps() {
+		if !s.isPreparation || i >= len(done) {
+			steps = append(steps, s)
+		}
+	}
+	return commitsOf(steps)
+}
+
+func commitsOf(steps []step) (a route.Activity) {
+	for _, s := range lists.Keep(steps, func(s step) bool { return len(s.rows) > 0 }) {
+		a.Commits = append(a.Commits, route.Commit{Program: faults.App, Changes: s.rows})
+	}
+	return a
+}
+
+// learnWithRetries sends the request again from each stop that the product asks for.
+func (s Service) learnWithRetries(index int, lesson route.Lesson) (*route.Route, error) {
+	first, err := route.Learn(lesson, nil)
+	if err != nil {
+		return nil, err
+	}
+	r := s.newRequest(index, nil)
+	steps := r.steps()
+	for _, stop := range first.Stops() {
+		for n := range steps {
+			if stop.IsReachedBy(commitsOf(steps[:n])) {
+				lesson.Retries = append(lesson.Retries, route.Retry{Stop: stop, Activity: r.copyAfter(steps[:n])})
+				break
+			}
+		}
+	}
+	return route.Learn(lesson, nil)
 }
 
 func (s Service) learn(index int) (*route.Route, error) {
 	const afterBranch = time.Minute
 	if !s.Routes[index].HasCorrectBranch || s.Routes[index].Bug == NoRouteBug {
 		_, lesson := s.play(index, 0)
-		return route.Learn(lesson, nil)
+		return s.learnWithRetries(index, lesson)
 	}
 	twin := s
 	twin.Routes, twin.skippedIDs = slices.Clone(s.Routes), 5
 	twin.Routes[index].Bug = NoRouteBug
 	first, lessonOfTwin := twin.play(index, 0)
 	second, lesson := s.play(index, afterBranch)
-	correct, errOfTwin := route.Learn(lessonOfTwin, nil)
-	broken, err := route.Learn(lesson, nil)
+	correct, errOfTwin := twin.learnWithRetries(index, lessonOfTwin)
+	broken, err := s.learnWithRetries(index, lesson)
 	if err := errors.Join(errOfTwin, err); err != nil {
 		return nil, err
 	}

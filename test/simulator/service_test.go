@@ -60,6 +60,8 @@ type Route struct {
 	HasNoise bool
 	// IsRetried means that the lesson sees a second copy of the request, which finds its preparations done.
 	IsRetried bool
+	// IsGuarded means that a copy of the request does nothing once its first item has committed.
+	IsGuarded bool
 	// HasCorrectBranch means that an earlier request at the same path has done the same without the bug.
 	HasCorrectBranch bool
 }
@@ -175,7 +177,7 @@ func (s Service) drawRoute(t *rapid.T) Route {
 		Limiter: drawOne(t, "limiter", NoLimiter, LimitsAll, LimitsThisRoute), Audit: drawOne(t, "audit", Nowhere, BeforeItems, WithItems, WithOutputs, AfterItems),
 		Handler:   drawOne(t, "handler", IgnoresEvent, InsertsRow, CallsHook),
 		Fields:    Fields{is("event id"), is("status"), is("user"), is("tenant"), is("one type"), is("vague key")},
-		IsRetried: is("retried"),
+		IsRetried: is("retried"), IsGuarded: is("guarded"),
 	}
 	if r.ItemsPerCommit = rapid.IntRange(1, r.Items).Draw(t, "items per commit"); is("has a bug") {
 		r.Bug, r.CorrectCommits = drawOne(t, "bug", s.visibleBugs()...), rapid.IntRange(0, (r.Items-1)/r.ItemsPerCommit).Draw(t, "correct commits")
@@ -242,6 +244,7 @@ func (s Service) shapesOf(r Route) []string {
 	for shape, has := range map[string]bool{
 		"several routes": len(s.Routes) > 1, "duplicates": s.SendsTwice, "mail": r.IsMail,
 		"meaningless names": s.Names == MeaninglessNames, "noise": r.HasNoise, "retry": r.IsRetried && r.Preparations > 0, "branch": r.HasCorrectBranch,
+		"guard":              r.IsGuarded && r.Preparations > 0,
 		"bulk in one commit": r.ItemsPerCommit == 3, "bulk in several commits": r.Items > r.ItemsPerCommit,
 		"later ghost": r.Bug.isEarly() && r.CorrectCommits > 0, "dual write to a spool": r.Bug == RowAfterCommit && s.Table == "spool",
 	} {

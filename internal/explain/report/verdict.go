@@ -57,7 +57,7 @@ func warningPhrase(property string) string {
 	case properties.ReachesAQueue:
 		return "sent an event that only outboxtest's own queue received"
 	case properties.RepeatsHaveAKey:
-		return "repeated a call that its receiver cannot recognize"
+		return "repeated a call or a message that its receiver cannot recognize"
 	case properties.OthersNotHeldUp:
 		return "let one destination hold up another"
 	case properties.OthersGetNoDuplicates:

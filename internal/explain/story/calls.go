@@ -20,6 +20,8 @@ func (c callChecks) causeRules() []causeRule {
 			"Skip a message only if its call is recorded as accepted, and let a claim expire. " + sendKey}},
 		{properties.AppliedOnce, c.gaveUpCall, Cause{"call-given-up", "The call fails, and the consumer is done with the message all the same.",
 			"Check the status of every answer. After an error that can pass, keep the message, and retry with a pause for as long as an outage can last."}},
+		{properties.RepeatsHaveAKey, func() bool { return c.name == "" }, Cause{"message-id-changes",
+			"The receiver cannot tell the repeat of a message from a new one.", "Derive the Message-ID from the outbox row. Most libraries create a new one for each attempt."}},
 		{properties.RepeatsHaveAKey, func() bool { return true }, Cause{"call-without-key",
 			"The receiver cannot tell the repeat of a call from a new one.", sendKey + " Do not create a new key for each attempt."}},
 	}

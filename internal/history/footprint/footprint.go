@@ -39,6 +39,8 @@ type Event struct {
 	ID, Type string
 	// OrderNames are the values by which a row may name the event's order. The first is the same for all its events.
 	OrderNames []string
+	// RowKeys are those of the order's own rows. They are long, so they name it in any column.
+	RowKeys []string
 	// IsSuperseded means that the order has changed again, so that a correct consumer may leave a status as it is.
 	IsSuperseded bool
 	// MayHaveNoEffect means that a correct consumer may do nothing for the event. Its order has changed while it waited, or a dump may

@@ -371,3 +371,15 @@ func TestTheHandlersOfAnOldJobAreNotJudged(t *testing.T) {
 		}
 	}
 }
+
+func TestARowNamesItsEventByAKeyOfTheRequest(t *testing.T) {
+	for row, wantMissing := range map[string]string{"insert carts id=7 c1=100001": "e2", "insert carts id=7 c1=100002": "e1", "insert carts id=100001": "e1"} {
+		r := recordOf("get 1", "get 2", row)
+		r.Deliveries[0].RowKeys, r.Deliveries[1].RowKeys = []string{"100001"}, []string{"100002"}
+		for _, o := range Count(r, footprintOf("insert carts")) {
+			if isMissing := len(o.Missing) > 0; isMissing != (o.EventID == wantMissing) {
+				t.Errorf("%s: %s lacks %v", row, o.EventID, o.Missing)
+			}
+		}
+	}
+}

@@ -88,6 +88,7 @@ type index struct {
 	events            []*event
 	eventByID         map[string]*event
 	eventsByOrderName map[string][]*event
+	eventsByRowKey    map[string][]*event
 	rowByIdentity     map[string]outboxrow.Row
 }
 
@@ -96,6 +97,7 @@ func newIndex(orderTable string) *index {
 	return &index{
 		orderTable: orderTable, orderColumn: lazyregexp.New(`(?i)(order|aggregate|entity|` + regexp.QuoteMeta(singular) + `[eyi]*s*)_?(id|no|number|ref)$`),
 		eventByID: map[string]*event{}, eventsByOrderName: map[string][]*event{}, rowByIdentity: map[string]outboxrow.Row{},
+		eventsByRowKey: map[string][]*event{},
 	}
 }
 
@@ -129,6 +131,9 @@ func (x *index) deliver(d Delivery, turn int) *event {
 		for _, name := range lists.Keep(d.OrderNames, func(name string) bool { return name != "" }) {
 			x.eventsByOrderName[plainID(name)] = union(x.eventsByOrderName[plainID(name)], e)
 		}
+		for _, key := range d.RowKeys {
+			x.eventsByRowKey[key] = union(x.eventsByRowKey[key], e)
+		}
 	}
 	e.turn, e.earlierFaults, e.deliveryCount = turn, d.EarlierFaults, e.deliveryCount+1
 	e.earlierBatchEnds = d.EarlierBatchEnds
@@ -147,6 +152,7 @@ func (x *index) read(c Commit) (tx transaction) {
 		}
 		if c.IsOwn {
 			w.byID, w.byOrder = x.eventsNamedIn(w.newColumns()), x.eventsOfOrdersIn(w.Definition, w.lastVersion())
+			w.byOrder = union(w.byOrder, x.eventsOfRowsIn(w)...)
 			tx.writes, tx.byID, tx.byOrder = append(tx.writes, w), union(tx.byID, w.byID...), union(tx.byOrder, w.byOrder...)
 		}
 	}
@@ -178,6 +184,16 @@ func (x *index) eventsOfOrdersIn(t *outboxrow.Table, row outboxrow.Row) (events 
 	for _, c := range row {
 		for _, name := range namesIn(c, x.isOrderColumn(t, c.Name)) {
 			events = union(events, x.eventsByOrderName[name]...)
+		}
+	}
+	return events
+}
+
+// eventsOfRowsIn passes over the key of a new row, because two sequences may have the same numbers.
+func (x *index) eventsOfRowsIn(w write) (events []*event) {
+	for _, c := range w.lastVersion() {
+		if w.Kind != history.ChangeInsert || !slices.Equal(w.Definition.Key, []string{c.Name}) {
+			events = union(events, x.eventsByRowKey[c.Value]...)
 		}
 	}
 	return events

@@ -28,6 +28,7 @@ type Attribution struct {
 	versions    rowVersions
 	// callByIdentity has the call that each new row belongs to, and callByKey the long keys of those rows.
 	callByIdentity, callByKey map[string]string
+	keysByCall                map[string][]string
 }
 
 // anyStates counts the rows of a change, whatever [statesOf] returns for them.
@@ -43,7 +44,8 @@ type rowsOfCall struct {
 func (r *Route) Attribute(calls []Call, commits []Commit) *Attribution {
 	a := &Attribution{
 		route: r, calls: calls, commits: commits, CallByName: map[string]string{}, isCommitted: map[string]bool{}, rowCounts: map[rowsOfCall]int{},
-		callByIdentity: map[string]string{}, callByKey: map[string]string{}, Pending: r.countPending(commits), versions: versionsOf(r.OldRows),
+		callByIdentity: map[string]string{}, callByKey: map[string]string{}, keysByCall: map[string][]string{},
+		Pending: r.countPending(commits), versions: versionsOf(r.OldRows),
 	}
 	for _, c := range commits {
 		a.addCommit(c)
@@ -165,6 +167,9 @@ func (a *Attribution) addNames(row outboxrow.Change, token string) {
 		a.callByIdentity[id] = token
 	}
 	isCentral := row.Table == a.route.First.Table || slices.Contains(a.route.Outbox, row.Table)
+	if key := keyColumnOf(row).Value; a.route.IsRepeated && row.Table == a.route.First.Table && len(key) >= minNameLength {
+		a.keysByCall[token] = append(a.keysByCall[token], key)
+	}
 	for _, c := range row.Row {
 		if isCentral && slices.Equal(row.Definition.Key, []string{c.Name}) && hasGeneratedPart(c.Value) {
 			a.callByKey[c.Value] = token
@@ -175,6 +180,14 @@ func (a *Attribution) addNames(row outboxrow.Change, token string) {
 			}
 		}
 	}
+}
+
+// KeysOf returns those by which a consumer's row may name a call of a repeated route. The attribution may be nil.
+func (a *Attribution) KeysOf(token string) []string {
+	if a == nil {
+		return nil
+	}
+	return a.keysByCall[token]
 }
 
 // IsCommitted reports whether the call may have outputs. One that commits nothing always may.

@@ -61,6 +61,15 @@ type Pass struct {
 	Polls map[string][]time.Duration
 }
 
+// GiveOverlapsToRequests takes each commit away from a consumer's call if a request was open too. Only a lesson keeps the two apart.
+func (p Pass) GiveOverlapsToRequests() {
+	for i, c := range p.Commits {
+		if c.Caller != "" && slices.ContainsFunc(p.Requests, func(r PlayedRequest) bool { return r.isOpenAt(c.At) }) {
+			p.Commits[i].Program, p.Commits[i].Caller = faults.App, ""
+		}
+	}
+}
+
 // PlayedRequest is one request of a pass that has worked, or has left a trace.
 type PlayedRequest struct {
 	Call

@@ -43,8 +43,11 @@ type decider struct {
 	outbox []string
 	// isTaken has the positions of the outbox rows that have their message.
 	isTaken map[int]bool
-	// again is [Lesson.Again], and calls has the time of each call that the request has made itself.
-	again *Activity
+	// again and retries are those of the [Lesson]. stops asks for further retries.
+	again   *Activity
+	retries []Retry
+	stops   []Stop
+	// calls has the time of each call that the request has made itself.
 	calls []time.Duration
 }
 
@@ -119,19 +122,30 @@ func (d *decider) decideByRow(e event, row write) write {
 		return likeliestIn(d.withoutAuditRows(together), e)
 	}
 	if len(d.stated) == 0 {
-		// A table of messages or tasks may be what the service is about, unless its rows have a payload.
-		isOnlyOutbox := isNamedAsOutbox(row.Change) || row.Row.HasDocument() || d.isStoredMessage(row, e)
+		isOnlyOutbox := d.isOnlyMessage(row, e)
 		isOnlyChange := len(candidates) > 0 && candidates[0].commit == candidates[len(candidates)-1].commit
 		candidates = lists.Keep(candidates, func(w write) bool {
 			isNamed := e.hasKeyOf(w.Change) || row.stored.hasKeyOf(w.Change)
-			isImplied := isOnlyChange && w.at < row.at && e.mayReport(w)
+			isImplied := isOnlyChange && w.at < row.at && !w.mayRecordSending() && e.hasValueOf(w.changed)
 			return isOnlyOutbox && (isNamed || isImplied)
 		})
 	}
-	if len(candidates) == 0 {
-		return row
+	if len(candidates) > 0 {
+		return likeliestIn(nearestCommit(fromSubject(d.withoutAuditRows(candidates), e, row.at), row.at), e)
 	}
-	return likeliestIn(nearestCommit(fromSubject(d.withoutAuditRows(candidates), e, row.at), row.at), e)
+	if w, isFound := d.askRetries(e, row, d.candidatesBefore(row, e)); isFound {
+		return w
+	}
+	return row
+}
+
+// isOnlyMessage is false for a row of messages or tasks without a payload, which may be what the service is about.
+func (d *decider) isOnlyMessage(row write, e event) bool {
+	return isNamedAsOutbox(row.Change) || row.Row.HasDocument() || d.isStoredMessage(row, e)
+}
+
+func (d *decider) candidatesBefore(row write, e event) []write {
+	return lists.Keep(d.candidatesFor(e), func(w write) bool { return w.commit < row.commit })
 }
 
 // decideByTime is for an event without an outbox row. The result first is the earliest write that may justify it.

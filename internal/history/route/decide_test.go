@@ -109,3 +109,31 @@ func TestEqualIDsOfTwoTablesMakeNoDuplicate(t *testing.T) {
 		wantEqual(t, model, idOf(model) == idOf("user"), isDuplicate)
 	}
 }
+
+func TestARetryFindsTheCommitThatDecides(t *testing.T) {
+	const stored = `{"type":"changed","aggregate":7}`
+	row, entry := rowOf(outboxrow.Insert, "outbox", "2001", "payload", stored), rowOf(outboxrow.Insert, "t2", "3001")
+	for name, c := range map[string]struct {
+		first  outboxrow.Change
+		beside []outboxrow.Change
+		retry  []outboxrow.Change
+		want   string
+	}{
+		"refused":                   {rowOf(outboxrow.Delete, "t1", "8"), nil, nil, "delete t1"},
+		"completed":                 {rowOf(outboxrow.Delete, "t1", "8"), nil, []outboxrow.Change{row}, "insert outbox"},
+		"refused, beside a row":     {rowOf(outboxrow.Update, "t1", "7"), []outboxrow.Change{entry}, nil, "update t1"},
+		"completed, beside a row":   {rowOf(outboxrow.Update, "t1", "7"), []outboxrow.Change{entry}, []outboxrow.Change{entry, row}, "insert t2"},
+		"refused, but an unrelated": {rowOf(outboxrow.Update, "t1", "8"), []outboxrow.Change{entry}, nil, "insert t2"},
+	} {
+		l := lessonOfSteps(c.first, row)
+		l.Commits[1].Changes, l.Sent, l.Again = append(c.beside, row), []Message{messageOf(2*time.Second, stored)}, &Activity{}
+		l = withBackground(l)
+		for _, s := range mustLearn(t, l).Stops() {
+			wantEqual(t, name+", reached", s.IsReachedBy(Activity{Commits: l.Commits[:1]}) && !s.IsReachedBy(l.Activity), true)
+			l.Retries = append(l.Retries, Retry{s, Activity{Commits: []Commit{commitOf(0, faults.App, c.retry...)}}})
+		}
+		wantEqual(t, name, strings.Join(mustLearn(t, l).Entry().Decides, ", "), c.want)
+		l.Again, l.Retries = &l.Activity, nil
+		wantEqual(t, name+", stops if a second copy works", len(mustLearn(t, l).Stops()), 0)
+	}
+}

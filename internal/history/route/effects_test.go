@@ -47,7 +47,7 @@ func TestARetryWithAnotherEventIDIsAnotherEvent(t *testing.T) {
 		}
 		l.Sent[0].Message, l.Sent[0].Destination.Kind, l.Delivered = attempt(0), c.kind, nil
 		r := mustLearn(t, l)
-		wantEqual(t, c.header+" is named as left out", strings.Contains(fmt.Sprint(r.LeftOut), "keeps its message-id"), c.kind == brokers.RabbitMQ)
+		wantEqual(t, c.header+" is the key of a repeat", r.Outputs[0].needsMessageID, c.kind == brokers.RabbitMQ)
 		read := r.Reader(l.Sent[0].Destination, "o1")
 		wantEqual(t, c.header, read(attempt(1))[0].ID != read(attempt(2))[0].ID, c.want)
 	}
@@ -71,18 +71,22 @@ func TestARowThatTheConsumerDeletesAgainIsNoEffect(t *testing.T) {
 	}
 }
 
-func TestTheOnlyDeletionDecidesForAMessageWithoutAKey(t *testing.T) {
+func TestACommitApartFromAMessageIsNamedUnlessItDecides(t *testing.T) {
 	const body = `{"type":"farewell"}`
-	for table, want := range map[string]string{"members": "delete members", "sessions": "insert mails"} {
+	for isRefused, want := range map[bool]string{true: "delete t1", false: "insert mails"} {
 		l := Lesson{Calls: []Call{{Token: "o1", AnsweredAt: 3}}}
 		l.Commits = []Commit{
-			commitOf(1, faults.App, rowOf(outboxrow.Delete, table, "7")), commitOf(2, faults.App, rowOf(outboxrow.Insert, "mails", "2001", "text", "farewell")),
+			commitOf(1, faults.App, rowOf(outboxrow.Delete, "t1", "7")), commitOf(2, faults.App, rowOf(outboxrow.Insert, "mails", "2001", "text", "farewell")),
 			commitOf(5, faults.Relay, rowOf(outboxrow.Delete, "mails", "2001")),
 		}
 		l.Sent = []Message{messageOf(4, body)}
-		r := mustLearn(t, withBackground(l))
-		wantEqual(t, table, r.Entry().Decides[0], want)
-		wantEqual(t, table+" is named as left out", len(r.LeftOut) > 0, table == "sessions")
+		if l = withBackground(l); isRefused {
+			l.Again = &Activity{}
+			l.Retries = []Retry{{Stop: mustLearn(t, l).Stops()[0]}}
+		}
+		r := mustLearn(t, l)
+		wantEqual(t, "decides", r.Entry().Decides[0], want)
+		wantEqual(t, want+", left out", len(r.LeftOut) > 0, !isRefused)
 	}
 }
 

@@ -3,6 +3,7 @@ package route
 import (
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
@@ -63,11 +64,21 @@ func (e event) isOwnIDName(name string) bool {
 }
 
 // hasUnstoredAMQPMessageID reports whether the event has a message-id that the relay or its client library has made up. The traffic
-// does not show which, and only the first would be a bug.
+// does not show whether any consumer relies on it.
 func (e event) hasUnstoredAMQPMessageID(stored []string) bool {
 	return brokers.Of(e.Destination.Kind).HasExchanges && slices.ContainsFunc(e.fields, func(f fieldrule.Field) bool {
 		return messageIDPattern.MatchName(f.Name) && hasGeneratedPart(f.Value) && !slices.Contains(stored, f.Value)
 	})
+}
+
+// repeatKey returns [history.Message.RepeatKey].
+func (e event) repeatKey() string {
+	for name, values := range e.Header {
+		if messageIDPattern.MatchName(name) {
+			return digestOf(values)
+		}
+	}
+	return history.NoRepeatKey
 }
 
 // useOwnIDs names an event by the id that its relay makes up, so that a retry with another id shows. A consumer's effects say more,
@@ -76,6 +87,7 @@ func (r *Route) useOwnIDs(events []event, rows []*write, delivered []event) {
 	for i, o := range r.Outputs {
 		isOfType := func(e event) bool { return e.eventType == o.Type }
 		at := slices.IndexFunc(events, isOfType)
+		r.Outputs[i].needsMessageID = events[at].isMail() && !o.IsDirect
 		if o.HasEventID || rows[at] == nil || slices.ContainsFunc(delivered, isOfType) {
 			continue
 		}
@@ -86,9 +98,7 @@ func (r *Route) useOwnIDs(events []event, rows []*write, delivered []event) {
 			continue
 		}
 		if len(ids) == 0 {
-			if e.hasUnstoredAMQPMessageID(stored) {
-				r.LeftOut = lists.AppendNew(r.LeftOut, "whether a repeat keeps its message-id, which is in no outbox row (if consumers deduplicate by it, store it in the row)")
-			}
+			r.Outputs[i].needsMessageID = r.Outputs[i].needsMessageID || e.hasUnstoredAMQPMessageID(stored)
 			continue
 		}
 		if len(lists.Keep(events, func(other event) bool { return other.valueAt(ids[0].Rule) == ids[0].Value })) == 1 {

@@ -29,6 +29,8 @@ type Lesson struct {
 	Calls []Call
 	// Again is what a second copy of the request has done after that. It is nil if none was sent, or if it was turned away for its pace.
 	Again *Activity
+	// Retries begin at some of the [Route.Stops].
+	Retries []Retry
 	// EarlierRows are the changes of the earlier requests. The log of a database lacks the old version of a row.
 	EarlierRows []outboxrow.Change
 	Background  Background
@@ -40,7 +42,7 @@ type Lesson struct {
 
 // Learn returns what the lesson's only call owes. The argument decides is the manifest's key, and may be empty.
 func Learn(l Lesson, decides []string) (*Route, error) {
-	r, d := &Route{LeftOut: slices.Clone(l.leftOut)}, &decider{writes: writesOf(l), stated: decides, isTaken: map[int]bool{}, again: l.Again}
+	r, d := &Route{LeftOut: slices.Clone(l.leftOut)}, &decider{writes: writesOf(l), stated: decides, isTaken: map[int]bool{}, again: l.Again, retries: l.Retries}
 	own := l.ownEvents(d.writes)
 	r.noise = takeBackFromNoise(d.writes, l.Background.noise, own)
 	for _, e := range lists.Keep(own, func(e event) bool { return e.isSentBy(l.Calls[0]) && e.Destination.takesCalls() }) {
@@ -69,6 +71,7 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 	}
 	r.Outputs = lists.Keep(r.Outputs, func(o Output) bool { return len(o.Due) > 0 })
 	r.Outbox, r.Changes, r.footprint = d.outbox, l.ownChanges(), l.Background.ChangesOf(l.Calls[0], l.Activity)
+	r.stops = d.stops
 	r.firstRowCount = len(lists.Keep(d.writes, func(w write) bool { return changeOf(w.Change) == r.First && !w.isNoise }))
 	r.commitsLate = slices.ContainsFunc(d.writes, func(w write) bool { return w.at > l.Calls[0].AnsweredAt })
 	if r.useStoredIDs(events, rows); isCounted {

@@ -10,12 +10,12 @@ import (
 )
 
 // All mails have one type, so a digest that a timer sends could pass for a route's mail. This file tells them apart by their
-// recipients and their subjects.
+// subjects.
 
 // envelope is what stays the same when a mail is sent for another request of the same kind.
 type envelope struct {
 	recipient string
-	// words are those of the subject that have no digit.
+	// words are those of the subject.
 	words []string
 }
 
@@ -24,28 +24,21 @@ var subjectWordPattern = lazyregexp.New(`[\pL\pN]+`)
 func (e event) isMail() bool { return e.Destination.isFinal() && !e.Destination.takesCalls() }
 
 func (e event) envelope() envelope {
-	words := subjectWordPattern.FindAllString(strings.Join(e.Header["Subject"], " "), -1)
-	return envelope{e.Topic, lists.Keep(words, func(word string) bool { return !strings.ContainsAny(word, "0123456789") })}
+	return envelope{e.Topic, subjectWordPattern.FindAllString(strings.Join(e.Header["Subject"], " "), -1)}
 }
 
-// hasRecipientOf allows for the prefix of a fresh value.
-func (v envelope) hasRecipientOf(known envelope) bool {
-	return strings.HasSuffix(v.recipient, known.recipient)
-}
-
-// hasSubjectOf allows half of the words to differ, such as a name.
+// hasSubjectOf allows half of the words without a digit to differ, such as a month. A fresh value has a prefix.
 func (v envelope) hasSubjectOf(known envelope) bool {
-	shared := lists.Keep(known.words, func(word string) bool { return slices.Contains(v.words, word) })
-	return 2*len(shared) >= len(known.words)
+	fixed := lists.Keep(known.words, func(word string) bool { return !strings.ContainsAny(word, "0123456789") })
+	shared := lists.Keep(fixed, func(word string) bool {
+		return slices.ContainsFunc(v.words, func(own string) bool { return strings.HasSuffix(own, word) })
+	})
+	return 2*len(shared) >= len(fixed)
 }
 
-// mayBe is true for another subject to the same person, because a route may report a failure in place of its success.
+// mayBe is false for a mail with another subject, even to the same person.
 func (o *Output) mayBe(e event) bool {
-	if len(o.envelopes) == 0 {
-		return true
-	}
-	v := e.envelope()
-	return slices.ContainsFunc(o.envelopes, func(known envelope) bool { return v.hasRecipientOf(known) || v.hasSubjectOf(known) })
+	return len(o.envelopes) == 0 || slices.ContainsFunc(o.envelopes, e.envelope().hasSubjectOf)
 }
 
 func (v envelope) isLike(known envelope) bool {

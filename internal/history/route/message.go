@@ -192,6 +192,9 @@ func (r *Route) read(e event, onlyCall string) (_ manifest.EventFields, isOwed b
 	if r.IsRepeated {
 		fields.Order, parts = o.Name.of(e.valueAt(o.Name.Field)), append(parts, e.valueAt(o.Name.Field))
 	}
+	if o.needsMessageID {
+		fields.RepeatKey = e.repeatKey()
+	}
 	switch {
 	case o.HasEventID && parts[0] != "":
 		fields.ID = parts[0]

@@ -1,9 +1,12 @@
 package route
 
 import (
+	"cmp"
 	"encoding/json"
+	"maps"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
@@ -25,12 +28,14 @@ var (
 
 // AddRows learns the keys of new rows, because a key such as a slug looks like any other part of a path.
 func (n *Namer) AddRows(rows []outboxrow.Change) {
+	const longestKey = 64
 	if n.isKey == nil {
 		n.isKey = map[string]bool{}
 	}
 	for _, row := range rows {
 		for _, c := range row.Row {
-			if keyColumnPattern.MatchName(c.Name) && !isNamedAsOutbox(row) {
+			isNumbered := len(c.Value) >= minNameLength && len(c.Value) <= longestKey && strings.ContainsAny(c.Value, "0123456789")
+			if isNumbered || keyColumnPattern.MatchName(c.Name) && !isNamedAsOutbox(row) {
 				n.isKey[c.Value] = true
 			}
 		}
@@ -52,7 +57,7 @@ func (n *Namer) NameOf(r manifest.Request) string {
 		}
 		return strings.Join(words, " ")
 	}
-	address, _, _ := strings.Cut(r.HTTP, "?")
+	address, query, _ := strings.Cut(r.HTTP, "?")
 	segments := strings.Split(address, "/")
 	for i := 1; i < len(segments); i++ {
 		if format := formatPattern.FindString(segments[i]); n.isID(strings.TrimSuffix(segments[i], format), i) {
@@ -63,7 +68,23 @@ func (n *Namer) NameOf(r manifest.Request) string {
 	if mutation := mutationPattern.FindStringSubmatch(r.Body); mutation != nil {
 		name += " " + mutation[1]
 	}
-	return strings.TrimSpace(name + " " + methodOfJSONRPC(r.Body))
+	return strings.TrimSpace(name + " " + cmp.Or(methodOfJSONRPC(r.Body), actionIn(query), actionIn(r.Body)))
+}
+
+// actionIn returns the name of a server action in a query or a form, as SvelteKit, Astro and Remix write it, or "". Next.js sends only a
+// hash, which changes with each build.
+func actionIn(form string) string {
+	fields, _ := url.ParseQuery(form) // the other fields may be well-formed
+	names := slices.Concat(fields["_action"], fields["intent"])
+	for _, field := range slices.Sorted(maps.Keys(fields)) {
+		if name, isAction := strings.CutPrefix(field, "/"); isAction {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 || !typeValuePattern.MatchString(names[0]) || looksLikeID(names[0]) {
+		return ""
+	}
+	return names[0]
 }
 
 // methodOfJSONRPC returns the method of a request of that protocol, or "".

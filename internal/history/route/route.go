@@ -67,6 +67,7 @@ type Route struct {
 	noise noisyColumns
 	// marks are those of a row that has been sent, as [outboxrow.Row.MarksSince] lists them.
 	marks []string
+	stops []Stop
 	// touchesRows means that each outbox row of the lesson was marked or deleted.
 	touchesRows bool
 }
@@ -98,6 +99,8 @@ type Output struct {
 
 	// news has the fields in which a message tells the new value of an updated row.
 	news []newValue
+	// needsMessageID means that a receiver has only the id of the message to recognize a repeat by.
+	needsMessageID bool
 	// envelopes is set for mails.
 	envelopes []envelope
 	// isStoredApart means that the outbox row of one of the messages commits without its deciding change.
@@ -174,6 +177,12 @@ func (r *Route) Entry() (entry manifest.Route) {
 		entry.Key = r.Resend.Key.Rule
 	}
 	return entry
+}
+
+// IsDecidedByOutboxRows reports whether no output is due from anything but its own row.
+func (r *Route) IsDecidedByOutboxRows() bool {
+	isOfOtherRow := func(d Decision) bool { return !slices.Contains(r.Outbox, d.Table) }
+	return !slices.ContainsFunc(r.Outputs, func(o Output) bool { return slices.ContainsFunc(o.Due, isOfOtherRow) })
 }
 
 // FailsWithoutFault reports whether the lesson has shown a violation already.

@@ -18,7 +18,6 @@ var (
 	keySuffixPattern  = lazyregexp.New(`(?i)[-_]?(uuid|id|pk)$`)
 	// bookkeepingNamePattern matches the tables in which a service notes its requests, whatever they do.
 	bookkeepingNamePattern = lazyregexp.New(`(?i)audit_?(logs?|trail|events|entries)?$|rate_?limit|throttl`)
-	sessionNamePattern     = lazyregexp.New(`(?i)session|token|cache|attempt|lock|draft`)
 	sendingNamePattern     = lazyregexp.New(`(?i)(^|_)sent|publi[sc]|dispatch|receipt`)
 )
 
@@ -65,13 +64,6 @@ func (e event) hasNewSerialOf(w write, all []write) bool {
 		isSerial := slices.Equal(w.Definition.Key, []string{c.Name}) && len(c.Value) >= minNameLength && isNumber(c.Value)
 		return isSerial && e.has(c.Value) && !isEarlier(c.Value)
 	})
-}
-
-// mayReport is for a message without any key, such as a mail about a cancellation. The log has only the key of a deleted row.
-func (e event) mayReport(w write) bool {
-	isRoutine := w.mayRecordSending() || sessionNamePattern.MatchName(w.Table)
-	isAbout := w.Kind == outboxrow.Delete || w.Kind == outboxrow.Update && e.countShared(w.Change) > 0
-	return isAbout && !isRoutine
 }
 
 // isBookkeepingFor is true for an audit row or a rate limit, unless the event announces that very row.
@@ -122,15 +114,15 @@ func fromSubject(writes []write, e event, releasedAt time.Duration) []write {
 // earlierSubjects returns the writes that the event reports, if they commit before its outbox row, and it says nothing about those that
 // commit with that row. These are then a by-product, such as an entry in a search index.
 func (d *decider) earlierSubjects(e event, row write, together []write) []write {
-	earlier := lists.Keep(d.candidatesFor(e), func(w write) bool { return w.commit < row.commit })
+	earlier := d.candidatesBefore(row, e)
 	if len(d.stated) > 0 || slices.ContainsFunc(together, func(w write) bool { return e.hasNewsOf(w, earlier) || payloadOf(row.Change).hasNewsOf(w, earlier) }) {
 		return nil
 	}
-	return lists.Keep(earlier, func(w write) bool {
-		// The event may tell how a call has ended, such as a payment.
-		precedesCall := slices.ContainsFunc(d.calls, func(at time.Duration) bool { return w.at <= at && at <= row.at })
-		return e.reports(w) && !precedesCall && !d.isPreparation(w, row)
-	})
+	isShared := func(w write) bool { return e.countShared(w.Change) > 0 } // the later rows may be the request's real work
+	if w, isFound := d.askRetries(e, row, lists.Keep(earlier, isShared)); isFound {
+		return []write{w}
+	}
+	return lists.Keep(earlier, func(w write) bool { return e.reports(w) && !d.precedesCall(w, row) && !d.isPreparation(w, row) })
 }
 
 // reports needs the row's key, and of an update one of its new values too.
@@ -156,15 +148,4 @@ func (w write) hasValueOf(c outboxrow.Column) bool {
 		isNoChance := len(c.Value) >= minNameLength || own.Name == c.Name || isKeyColumn(w.Change, own)
 		return isNoChance && strings.EqualFold(own.Value, c.Value)
 	})
-}
-
-// isPreparation reports whether a second copy of the request has stored its event without such a write. A retry then completes the
-// work, and the write has decided nothing.
-func (d *decider) isPreparation(w, row write) bool {
-	hasAgain := func(of write) bool {
-		return slices.ContainsFunc(d.again.Commits, func(c Commit) bool {
-			return slices.ContainsFunc(c.Changes, func(other outboxrow.Change) bool { return changeOf(other) == changeOf(of.Change) })
-		})
-	}
-	return d.again != nil && hasAgain(row) && !hasAgain(w)
 }

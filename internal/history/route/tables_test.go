@@ -47,12 +47,17 @@ func TestTypesOfMessagesAndBatches(t *testing.T) {
 func TestNamesHaveNoIDs(t *testing.T) {
 	var n Namer
 	n.AddRows([]outboxrow.Change{rowOf(outboxrow.Insert, "posts", "1", "slug", "hello", "title", "drafts")})
+	n.AddRows([]outboxrow.Change{rowOf(outboxrow.Insert, "t1", "2", "c1", "cart-17")})
 	for request, want := range map[string]string{
+		"POST /carts/cart-17/items":         "POST /carts/{id}/items",
 		"POST /v2/orders/17/cancel?key=a":   "POST /v2/orders/{id}/cancel",
 		"PUT /posts/hello":                  "PUT /posts/{id}",
 		"PUT /posts/drafts":                 "PUT /posts/drafts",
 		"PUT /posts/6.json":                 "PUT /posts/{id}.json",
 		"PUT /posts/all.json":               "PUT /posts/all.json",
+		"POST /cart?/addItem":               "POST /cart addItem",
+		"POST /cart?_action=cart.empty":     "POST /cart cart.empty",
+		"POST /cart?intent=pi_3Mt5x9":       "POST /cart",
 		"PUT /hello":                        "PUT /hello",
 		"GET /users/xKqZPwmTTrbVnLsQ":       "GET /users/{id}",
 		"GET /users/resend-activation-mail": "GET /users/resend-activation-mail",
@@ -62,6 +67,7 @@ func TestNamesHaveNoIDs(t *testing.T) {
 	wantEqual(t, "command", n.NameOf(manifest.Request{Run: []string{"bin/shop", "remind", "--key", "abc"}}), "shop remind")
 	wantEqual(t, "mutation", n.NameOf(manifest.Request{HTTP: "POST /q", Body: `{"query":"mutation { pay }"}`}), "POST /q pay")
 	wantEqual(t, "JSON-RPC", n.NameOf(manifest.Request{HTTP: "POST /q", Body: `{"jsonrpc":"2.0","method":"order.pay"}`}), "POST /q order.pay")
+	wantEqual(t, "form", n.NameOf(manifest.Request{HTTP: "POST /q", Body: "item=7&intent=remove"}), "POST /q remove")
 	wantEqual(t, "a field method", n.NameOf(manifest.Request{HTTP: "POST /q", Body: `{"method":"card"}`}), "POST /q")
 	wantEqual(t, "query", n.NameOf(manifest.Request{HTTP: "POST /q", Body: `{"query":"query { pay }"}`}), "POST /q")
 }

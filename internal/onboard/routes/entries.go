@@ -38,7 +38,11 @@ func Known(found sweep.Routes) sweep.RouteSource {
 func Entries(found sweep.Routes) map[string]manifest.Route {
 	entries := map[string]manifest.Route{}
 	for _, r := range found.Judged {
-		entries[r.Name] = r.Entry()
+		entry := r.Entry()
+		if r.IsDecidedByOutboxRows() { // the key would hide a commit that a later version makes before those
+			entry.Decides = nil
+		}
+		entries[r.Name] = entry
 	}
 	return entries
 }

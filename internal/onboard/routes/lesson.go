@@ -37,6 +37,7 @@ type lesson struct {
 	// likeness is [route.Route.Likeness].
 	likeness string
 	outbox   []string
+	stops    []route.Stop
 	// rest is what the service has done before the request, about the earlier ones.
 	rest               route.Activity
 	isInStandingSystem bool
@@ -151,11 +152,15 @@ func (p *playback) tryLessonOnce(ctx context.Context, job lessonJob, l *lesson) 
 	} else if err != nil {
 		return nil, err
 	}
+	return l, l.learn()
+}
+
+func (l *lesson) learn() error {
 	r, err := l.routeFor(manifest.Route{})
 	if err == nil {
-		l.entry, l.outbox, l.likeness = r.Entry(), r.Outbox, r.Likeness()
+		l.entry, l.outbox, l.likeness, l.stops = r.Entry(), r.Outbox, r.Likeness(), r.Stops()
 	}
-	return l, err
+	return err
 }
 
 func (l *lesson) saveStateAtRest(ctx context.Context, o *trial.Observed) (err error) {

@@ -149,6 +149,7 @@ func (p *Player) readPass(ctx context.Context) (err error) {
 		p.whole.Requests = append(p.whole.Requests, r.PlayedRequest)
 	}
 	p.whole.Activity, err = p.live.Activity(context.WithoutCancel(ctx), 0, true)
+	p.whole.GiveOverlapsToRequests()
 	return err
 }
 
@@ -215,7 +216,7 @@ func (p *Player) pass(ctx context.Context, request manifest.Request, isRead bool
 	s.SentAt = p.live.Elapsed()
 	s.answered = send()
 	s.AnsweredAt = p.live.Elapsed()
-	p.withDatabase(ctx, s, func(ctx context.Context) error { return p.end(ctx, s) })
+	p.withDatabase(ctx, s, func(ctx context.Context) error { return p.end(ctx, s, request) })
 }
 
 // withDatabase calls use unless the pass has ended or failed.
@@ -252,17 +253,18 @@ func (p *Player) awaitPause(ctx context.Context) {
 }
 
 // end keeps a request that has failed only if it has committed or sent something.
-func (p *Player) end(ctx context.Context, s *sample) error {
+func (p *Player) end(ctx context.Context, s *sample, request manifest.Request) error {
+	activity, err := p.live.Activity(ctx, s.SentAt, false)
+	for _, c := range activity.Commits {
+		p.namer.AddRows(c.Changes)
+	}
+	s.Name = p.namer.NameOf(request) // its path may have the key of its own row
 	if s.failure != "" {
 		p.failureByName[s.Name] = ", and the last one got " + s.failure
 	}
-	activity, err := p.live.Activity(ctx, s.SentAt, false)
 	outline, known := activity.Outline(s.Call), p.outlinesByName[s.Name]
 	if s.failure != "" && (outline == "" || len(s.request.Accepted) == 0) {
 		return err
-	}
-	for _, c := range activity.Commits {
-		p.namer.AddRows(c.Changes)
 	}
 	s.position, p.played = len(p.played), append(p.played, s.earlierRequest)
 	isPlainRead, mayBeSpare := s.IsRead && outline == "", !s.IsRead && len(known) < spareSamples

@@ -58,7 +58,9 @@ func (f *finder) takeAll(ctx context.Context, first lessonJob, isWanted func(*sa
 	f.run.ReportProgress("routes", earlierCount, len(f.samples))
 	take := func(ctx context.Context, job sweep.RequestObserver, i int, how lessonJob) (err error) {
 		how.RequestObserver = job
-		f.lessonBySample[i], err = f.takeLesson(ctx, how, *f.samples[i])
+		if f.lessonBySample[i], err = f.takeLesson(ctx, how, *f.samples[i]); err == nil {
+			err = f.lessonBySample[i].tryRetries(ctx, f.lessonJob(job))
+		}
 		f.run.ReportProgress("routes", earlierCount+int(done.Add(1)), len(f.samples))
 		return err
 	}

@@ -87,6 +87,8 @@ func (r EventRules) ExcludesMessages() bool {
 // EventFields holds the values that the manifest's event rules extracted from one event.
 type EventFields struct {
 	Order, ID, Key, Sequence, Type string
+	// RepeatKey is set only by a route. It is the field of the same name in a history's message.
+	RepeatKey string
 	// Event is false if the manifest's `event.when` condition says that the message is not an event. The other
 	// fields are then empty.
 	Event bool

@@ -32,7 +32,7 @@ func New(rec plan.Recording, m manifest.Manifest) (path Map) {
 	for _, s := range plan.Path(rec) {
 		path, steps = append(path, step{PathStep: s, route: rec.Run.Scenario.Route}), append(steps, s.Step)
 	}
-	names := namer{manifest: m, route: rec.Run.Scenario.Route, trial: history.NewView(rec.History).Trial}
+	names := namer{manifest: m, route: rec.Run.Scenario.Route, trial: history.NewView(rec.History).Trial, callsApp: history.CallersOfApp(rec.History)}
 	for _, h := range eventpath.Hops(steps) {
 		described := names.describe(h)
 		for i, s := range steps {

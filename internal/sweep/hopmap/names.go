@@ -20,6 +20,7 @@ type namer struct {
 	manifest manifest.Manifest
 	trial    *history.Trial
 	route    string
+	callsApp map[faults.Role]bool
 	// written has the tables that the earlier hops have changed.
 	written []string
 }
@@ -28,6 +29,9 @@ func (n *namer) describe(h eventpath.Hop) report.Hop {
 	out := report.Hop{Kind: h.Kind, Process: faults.Role(h.Steps()[0].Last().Link.Role), From: n.inputOf(h)}
 	for _, s := range h.Outputs {
 		out.To, n.written = union(out.To, n.outputsOf(s)), union(n.written, tablesOf(s))
+	}
+	if h.Kind == history.ConsumerHop && n.callsApp[out.Process] {
+		out.To = append(out.To, "call to the app")
 	}
 	if len(out.To) == 0 {
 		out.To = []string{"no effect"}

@@ -144,6 +144,9 @@ func (r *Reader) withOrderNames(deliveries []footprint.Delivery) []footprint.Del
 	for i, d := range list {
 		order := r.OrderToken(d.OrderNames[0])
 		list[i].OrderNames = []string{order, d.OrderNames[0], manifest.UUID(order), manifest.Number(order), rowIDByOrder[order]}
+		if r.isOfRoute() {
+			list[i].RowKeys = r.Commits.Route.Attribution().KeysOf(order)
+		}
 		list[i].IsSuperseded = r.Operations.isSuperseded(tokenByEventID[d.ID])
 		list[i].MayHaveNoEffect = r.Operations.isOvertaken(tokenByEventID[d.ID])
 	}

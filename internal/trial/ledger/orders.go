@@ -108,7 +108,7 @@ func (r *Reader) toLogEntry(from broker.Message, part int, e manifest.EventReadi
 		m.Unread = e.Err.Error()
 		return m
 	}
-	m.Order, m.EventID, m.Key, m.Sequence, m.Type = e.Order, e.ID, e.Key, e.Sequence, e.Type
+	m.Order, m.EventID, m.Key, m.Sequence, m.Type, m.RepeatKey = e.Order, e.ID, e.Key, e.Sequence, e.Type, e.RepeatKey
 	return m
 }
 

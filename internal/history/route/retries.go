@@ -1,0 +1,114 @@
+package route
+
+import (
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+)
+
+// A message does not always say which change it reports. This file asks the service: the request stops after an earlier commit, and
+// is sent again. If that retry stores no message, the commit has decided.
+
+// maxStops limits the experiments for one request.
+const maxStops = 3
+
+// Stop is the moment after one of a request's commits, at which an outbox row is still to come.
+type Stop struct {
+	// Tables has the SQL names of those that the request has changed so far.
+	Tables []string
+	// write and row are the positions of a write of that commit and of the outbox row.
+	write, row int
+	done, due  nthChange
+}
+
+// nthChange is reached when the app has committed so many rows with a change.
+type nthChange struct {
+	Change
+	n int
+}
+
+func (d *decider) nthChangeOf(w write) nthChange {
+	alike := lists.Keep(d.writes[:w.position+1], func(other write) bool { return changeOf(other.Change) == changeOf(w.Change) })
+	return nthChange{changeOf(w.Change), len(alike)}
+}
+
+func (c nthChange) isIn(a Activity) bool {
+	count := 0
+	for _, commit := range a.Commits {
+		count += len(lists.Keep(commit.Changes, func(row outboxrow.Change) bool { return changeOf(row) == c.Change }))
+	}
+	return count >= c.n
+}
+
+// IsReachedBy takes what the request has done so far.
+func (s Stop) IsReachedBy(a Activity) bool { return s.done.isIn(a) && !s.IsCompletedBy(a) }
+
+// IsCompletedBy reports whether a request that was not stopped has stored its message.
+func (s Stop) IsCompletedBy(a Activity) bool { return s.due.isIn(a) }
+
+// Retry is all that the service has done from the rows of a stop, when it got the request again.
+type Retry struct {
+	Stop
+	Activity
+}
+
+// HasStoredMessage also counts a row that a sweeper has added.
+func (r Retry) HasStoredMessage() bool { return r.hasChange(r.due.Change) }
+
+func (a Activity) hasChange(c Change) bool { return nthChange{c, 1}.isIn(a) }
+
+// Stops returns the moments from which a retry would say more than the lesson has, in their order.
+func (r *Route) Stops() []Stop { return r.stops[:min(len(r.stops), maxStops)] }
+
+// askRetries returns the first of the earlier writes after which a retry has not stored the row. It notes the stops that would show that.
+func (d *decider) askRetries(e event, row write, earlier []write) (_ write, isFound bool) {
+	if !d.isOnlyMessage(row, e) {
+		return write{}, false
+	}
+	if d.again == nil || d.again.hasChange(changeOf(row.Change)) { // even the whole request keeps no copy from its work
+		return write{}, false
+	}
+	// A row that is changed again may be a lock.
+	for _, w := range lists.Keep(earlier, func(w write) bool { return !w.isTakenUp && !d.precedesCall(w, row) }) {
+		retry, isTried := d.retryAfter(w, row)
+		isNoted := slices.ContainsFunc(d.stops, func(s Stop) bool { return d.writes[s.write].commit == w.commit && s.row == row.position })
+		if isTried && !retry.HasStoredMessage() {
+			return w, true
+		} else if !isTried && !isNoted {
+			d.stops = append(d.stops, d.stopAfter(w, row))
+		}
+	}
+	return write{}, false
+}
+
+func (d *decider) stopAfter(w, row write) Stop {
+	s := Stop{write: w.position, row: row.position, done: d.nthChangeOf(w), due: d.nthChangeOf(row)}
+	for _, done := range lists.Keep(d.writes, func(done write) bool { return done.commit <= w.commit && !done.isIncidental }) {
+		s.Tables = lists.AppendNew(s.Tables, done.SQLName)
+	}
+	return s
+}
+
+func (d *decider) retryAfter(w, row write) (_ Retry, isTried bool) {
+	at := slices.IndexFunc(d.retries, func(r Retry) bool { return d.writes[r.write].commit == w.commit && r.row == row.position })
+	if at < 0 {
+		return Retry{}, false
+	}
+	return d.retries[at], true
+}
+
+// precedesCall reports whether the row's event may tell how a call after the write has ended, such as a payment.
+func (d *decider) precedesCall(w, row write) bool {
+	return slices.ContainsFunc(d.calls, func(at time.Duration) bool { return w.at <= at && at <= row.at })
+}
+
+// isPreparation reports whether a retry or a second copy has stored its event without such a write, which then has decided nothing.
+func (d *decider) isPreparation(w, row write) bool {
+	again := d.again
+	if retry, isTried := d.retryAfter(w, row); isTried {
+		again = &retry.Activity
+	}
+	return again != nil && again.hasChange(changeOf(row.Change)) && !again.hasChange(changeOf(w.Change))
+}
