@@ -43,10 +43,7 @@ func (c nthChange) isIn(a Activity) bool {
 }
 
 // IsReachedBy takes what the request has done so far.
-func (s Stop) IsReachedBy(a Activity) bool { return s.done.isIn(a) && !s.IsCompletedBy(a) }
-
-// IsCompletedBy reports whether a request that was not stopped has stored its message.
-func (s Stop) IsCompletedBy(a Activity) bool { return s.due.isIn(a) }
+func (s Stop) IsReachedBy(a Activity) bool { return s.done.isIn(a) && !s.due.isIn(a) }
 
 // Retry is all that the service has done from the rows of a stop, when it got the request again.
 type Retry struct {

@@ -23,12 +23,23 @@ func (l *lesson) tryRetries(ctx context.Context, job lessonJob) error {
 		return err
 	})
 	for i := 0; i < len(states) && err == nil; i++ {
-		if slices.ContainsFunc(l.Retries, func(r route.Retry) bool { return !r.HasStoredMessage() }) {
-			break
+		if states[i] == nil {
+			continue
 		}
-		if states[i] != nil {
-			err = job.observe(ctx, states[i], l, func(ctx context.Context, o *trial.Observed) error { return l.retry(ctx, o, l.stops[i]) })
+		var retry *route.Retry
+		if retry, err = l.retryFrom(ctx, job, states[i], l.stops[i]); retry == nil {
+			continue
 		}
+		if retry.HasStoredMessage() {
+			l.Retries = append(l.Retries, *retry)
+			continue
+		}
+		// The app's memory or the time may be what has refused it.
+		var control *route.Retry
+		if control, err = l.retryFrom(ctx, job, l.stateAtRest, l.stops[i]); control != nil && control.HasStoredMessage() {
+			l.Retries = append(l.Retries, *retry)
+		}
+		break
 	}
 	if err != nil && describeTargetError(ctx, err) == "" { // the trials will show a process that ends
 		return err
@@ -37,8 +48,7 @@ func (l *lesson) tryRetries(ctx context.Context, job lessonJob) error {
 	return l.learn()
 }
 
-// saveStatesAtStops has nil for a stop that was not seen. This run is also the control: it shows that neither the app's memory nor
-// the time keeps the request from its work.
+// saveStatesAtStops has nil for a stop that was not seen.
 func (l *lesson) saveStatesAtStops(ctx context.Context, o *trial.Observed) ([]*trial.State, error) {
 	if err := o.Instances.UsePlace(append(slices.Clip(l.session), l.request)); err != nil {
 		return nil, err
@@ -57,33 +67,28 @@ func (l *lesson) saveStatesAtStops(ctx context.Context, o *trial.Observed) ([]*t
 		return nil
 	})
 	o.Place(ctx, scenario.Order{Order: "o1"})
-	if err := stopLooking(); err != nil {
+	return states, stopLooking()
+}
+
+// retryFrom returns nil if the answer says that the request may work later.
+func (l *lesson) retryFrom(ctx context.Context, job lessonJob, state *trial.State, s route.Stop) (retry *route.Retry, _ error) {
+	err := job.observe(ctx, state, l, func(ctx context.Context, o *trial.Observed) error {
+		if err := o.Instances.UsePlace(append(slices.Clip(l.session), l.request)); err != nil {
+			return err
+		}
+		status := o.Place(ctx, scenario.Order{Order: "o1"}).Response.Status
+		if slices.Contains([]int{0, http.StatusUnauthorized, http.StatusTooManyRequests}, status) {
+			return nil
+		}
+		if err := o.AwaitRest(ctx, l.Background); err != nil {
+			return err
+		}
+		done, err := o.Activity(ctx, 0, false)
+		retry = &route.Retry{Stop: s, Activity: done}
+		return err
+	})
+	if err != nil {
 		return nil, err
 	}
-	done, err := l.activityUntilRest(ctx, o)
-	for i, s := range l.stops {
-		if !s.IsCompletedBy(done) {
-			states[i] = nil
-		}
-	}
-	return states, err
-}
-
-func (l *lesson) retry(ctx context.Context, o *trial.Observed, s route.Stop) error {
-	if err := o.Instances.UsePlace(append(slices.Clip(l.session), l.request)); err != nil {
-		return err
-	}
-	status := o.Place(ctx, scenario.Order{Order: "o1"}).Response.Status
-	done, err := l.activityUntilRest(ctx, o)
-	if mayWorkLater := slices.Contains([]int{0, http.StatusUnauthorized, http.StatusTooManyRequests}, status); err == nil && !mayWorkLater {
-		l.Retries = append(l.Retries, route.Retry{Stop: s, Activity: done})
-	}
-	return err
-}
-
-func (l *lesson) activityUntilRest(ctx context.Context, o *trial.Observed) (route.Activity, error) {
-	if err := o.AwaitRest(ctx, l.Background); err != nil {
-		return route.Activity{}, err
-	}
-	return o.Activity(ctx, 0, false)
+	return retry, nil
 }

@@ -320,7 +320,10 @@ func (r *Reader) findOwnCommits(c *ConsumerFootprint, decoded []database.Commit)
 		view := history.NewView(r.Recorder.History())
 		callersOf := view.AppCallers()
 		for i, tx := range r.Commits.MatchToExchanges(view, decoded) {
-			callers := callersOf(tx.CommittedBy)
+			var callers history.Callers
+			if r.isOfRoute() { // the effects of orders are learned without the app's commits
+				callers = callersOf(tx.CommittedBy)
+			}
 			isCalled, mayBeCalled := slices.Contains(callers.Waiting, c.Program), slices.Contains(callers.Earlier, c.Program)
 			c.commits[i].IsOwn = tx.CommittedBy.Program() == c.Program || isCalled
 			hasRival := c.commits[i].IsOwn && len(tx.Rivals) > 0 || slices.Contains(tx.Rivals, c.Program)
