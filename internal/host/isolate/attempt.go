@@ -81,6 +81,11 @@ func IsTelemetry(a Attempt) bool {
 	return slices.Contains([]int{4317, 4318, 8126, 9411, 14268}, a.Port) || slices.ContainsFunc(makers, isOfMaker)
 }
 
+// AsksAboutMachine reports whether a library wants to know if it runs in a cloud. The owner's machine gives it no answer either.
+func AsksAboutMachine(a Attempt) bool {
+	return net.ParseIP(a.Host).IsLinkLocalUnicast() || strings.HasPrefix(a.Host, "metadata.")
+}
+
 // MayMissDestination reports whether the connection has led nowhere, and may have been meant for events.
 func MayMissDestination(a Attempt) bool {
 	return a.LedTo == "" && a.Protocol != ProtocolUnknown && !IsTelemetry(a)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/sweep"
@@ -27,9 +28,7 @@ func (f *finder) accountForPass() {
 			found.Unjudged = append(found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: f.whyMissing(name)})
 		}
 	}
-	if f.commandFailure != "" {
-		found.Doubts = append(found.Doubts, "the tests may not have reached every route, because "+f.commandFailure)
-	}
+	found.Doubts = append(found.Doubts, f.doubtsAboutPass()...)
 	for _, name := range f.crowdedNames {
 		found.Doubts = append(found.Doubts, describeCrowded(name))
 	}
@@ -43,6 +42,23 @@ func (f *finder) accountForPass() {
 			found.Doubts = append(found.Doubts, name+" has failed"+f.failureByName[name])
 		}
 	}
+}
+
+// doubtsAboutPass returns the reasons for which the requests may not have shown all that any route does.
+func (f *finder) doubtsAboutPass() (doubts []string) {
+	if f.commandFailure != "" {
+		doubts = append(doubts, "the tests may not have reached every route, because "+f.commandFailure)
+	}
+	m := f.run.Target.Manifest
+	for _, a := range f.refused {
+		// The recording of init may have got that destination after a refusal.
+		isServed := slices.ContainsFunc(manifest.DestinationNames(m), func(name string) bool { return m.Destinations[name].Address == a.Addr() })
+		if !isServed && !slices.Contains(m.Requests.Waives, a.Addr()) {
+			doubts = lists.AppendNew(doubts, fmt.Sprintf("%s dialed %s (%s) after your requests began, and the manifest has no server there, so what it sends is not tested; "+
+				"add it under destinations, or run init again with --force; if it sends nothing that matters, list '%[2]s' under requests.waives", a.Role, a.Addr(), a.Protocol))
+		}
+	}
+	return doubts
 }
 
 func describeCrowded(name string) string {
@@ -88,6 +104,7 @@ func (f *finder) accountForChosen(name string) error {
 		slices.Sort(names)
 		return sweep.InputErrorf("--route: no request of the manifest has the route %q; %s", name, yamlfile.SuggestName(name, slices.Compact(names)))
 	}
+	found.Doubts = append(found.Doubts, f.doubtsAboutPass()...)
 	if slices.Contains(f.crowdedNames, baseName(name)) {
 		found.Doubts = append(found.Doubts, describeCrowded(baseName(name)))
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/machine"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
@@ -64,6 +65,8 @@ type playback struct {
 	failureByName map[string]string
 	// commandFailure is a sentence about a test command that has failed, or "".
 	commandFailure string
+	// refused has the connections that have led nowhere since the first request.
+	refused []isolate.Attempt
 	// crowdedNames has the routes of which some kind has no sample.
 	crowdedNames []string
 	// playedNames has each route with a request that has worked.
@@ -88,12 +91,14 @@ type Player struct {
 	// countAtLastRest is the length of played when the service was last given time for its work.
 	countAtLastRest int
 	isAlwaysBusy    bool
+	attemptsOfStart []isolate.Attempt
 }
 
 // NewPlayer returns a player that holds the lock while it reads the trial's database.
 func NewPlayer(live *trial.Observed, reading sync.Locker) *Player {
 	p := &Player{live: live, turn: make(chan struct{}, 1), mu: reading, outlinesByName: map[string][]string{}}
 	p.failureByName, p.bootTime, p.isRemembered = map[string]string{}, live.Elapsed(), true
+	p.attemptsOfStart = live.Instances.Attempts()
 	return p
 }
 
@@ -140,6 +145,9 @@ func (p *Player) Finish(ctx context.Context, show func(line string)) error {
 		return err
 	}
 	p.whole.Polls, p.isAlwaysBusy = idle.end(), !p.live.AwaitIdle(ctx, route.MinRestTime)
+	p.refused = lists.Keep(p.live.Instances.Attempts(), func(a isolate.Attempt) bool {
+		return isolate.MayMissDestination(a) && !isolate.AsksAboutMachine(a) && !slices.Contains(p.attemptsOfStart, a)
+	})
 	return ctx.Err()
 }
 

@@ -1,7 +1,6 @@
 package supply
 
 import (
-	"net"
 	"slices"
 	"strings"
 
@@ -26,7 +25,7 @@ func (sup *Supplier) MissingReceivers(attempts []isolate.Attempt) (list []isolat
 
 func (sup *Supplier) needsReceiver(a isolate.Attempt, attempts []isolate.Attempt) bool {
 	switch {
-	case asksAboutMachine(a):
+	case isolate.AsksAboutMachine(a):
 		return false
 	case sup.isCallOfMock(a):
 		return true
@@ -38,11 +37,6 @@ func (sup *Supplier) needsReceiver(a isolate.Attempt, attempts []isolate.Attempt
 		return !sup.Draft.Manifest.TLS
 	}
 	return brokers.Of(a.Protocol).IsFinal || !sup.mayChangeKind(attempts)
-}
-
-// asksAboutMachine reports whether a library wants to know if it runs in a cloud. The owner's machine gives it no answer either.
-func asksAboutMachine(a isolate.Attempt) bool {
-	return net.ParseIP(a.Host).IsLinkLocalUnicast() || strings.HasPrefix(a.Host, "metadata.")
 }
 
 // WithLikelyProtocol goes by the port of a refused handshake, which saves a start. Some of Amazon's hosts are brokers.
