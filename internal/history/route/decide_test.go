@@ -133,6 +133,11 @@ func TestARetryFindsTheCommitThatDecides(t *testing.T) {
 			l.Retries = append(l.Retries, Retry{s, Activity{Commits: []Commit{commitOf(0, faults.App, c.retry...)}}})
 		}
 		wantEqual(t, name, strings.Join(mustLearn(t, l).Entry().Decides, ", "), c.want)
+		bulk := l
+		bulk.Retries, bulk.Commits = nil, []Commit{l.Commits[0], l.Commits[1]}
+		bulk.Commits[0].Changes = []outboxrow.Change{c.first, rowOf(outboxrow.Insert, "outbox", "2000", "payload", `{"type":"begun"}`)}
+		bulk.Sent = append([]Message{messageOf(time.Second+1, `{"type":"begun"}`)}, l.Sent...)
+		wantEqual(t, name+", stops after an earlier message", len(mustLearn(t, withBackground(bulk)).Stops()), 0)
 		l.Again, l.Retries = &l.Activity, nil
 		wantEqual(t, name+", stops if a second copy works", len(mustLearn(t, l).Stops()), 0)
 	}

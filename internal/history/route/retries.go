@@ -61,7 +61,9 @@ func (r *Route) Stops() []Stop { return r.stops[:min(len(r.stops), maxStops)] }
 
 // askRetries returns the first of the earlier writes after which a retry has not stored the row. It notes the stops that would show that.
 func (d *decider) askRetries(e event, row write, earlier []write) (_ write, isFound bool) {
-	if !d.isOnlyMessage(row, e) {
+	// After an earlier message, a retry may be refused because that part of a bulk request is done.
+	followsMessage := slices.ContainsFunc(d.writes, func(w write) bool { return w.commit < row.commit && d.isTaken[w.position] })
+	if followsMessage || !d.isOnlyMessage(row, e) {
 		return write{}, false
 	}
 	if d.again == nil || d.again.hasChange(changeOf(row.Change)) { // even the whole request keeps no copy from its work
