@@ -126,7 +126,8 @@ func (d *decider) decideByRow(e event, row write) write {
 		isOnlyChange := len(candidates) > 0 && candidates[0].commit == candidates[len(candidates)-1].commit
 		candidates = lists.Keep(candidates, func(w write) bool {
 			isNamed := e.hasKeyOf(w.Change) || row.stored.hasKeyOf(w.Change)
-			isImplied := isOnlyChange && w.at < row.at && !w.mayRecordSending() && e.hasValueOf(w.changed)
+			hasNewValue := !w.mayRecordSending() && e.hasValueOf(w.changed)
+			isImplied := isOnlyChange && w.at < row.at && hasNewValue
 			return isOnlyOutbox && (isNamed || isImplied)
 		})
 	}

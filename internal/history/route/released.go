@@ -1,10 +1,6 @@
 package route
 
-import (
-	"slices"
-
-	"github.com/outboxtest/outboxtest/internal/spec/lists"
-)
+import "slices"
 
 // This file says which messages the commits of a trial have set free. A decision says when a message is owed, which may be later.
 
@@ -18,8 +14,8 @@ type source struct {
 }
 
 func (d *decider) sourceAt(w write, isOutboxRow bool) source {
-	alike := lists.Keep(d.writes[:w.position+1], func(earlier write) bool { return changeOf(earlier.Change) == changeOf(w.Change) })
-	return source{changeOf(w.Change), len(alike), isOutboxRow}
+	nth := d.nthChangeOf(w)
+	return source{nth.Change, nth.n, isOutboxRow}
 }
 
 // lastNamedBy returns the write after which all rows are there whose keys the event has. That is no earlier than the given one.

@@ -58,8 +58,8 @@ type Routes struct {
 }
 
 func (r Routes) isAtApp(a Attempt) bool {
-	isPublic := a.Port == r.PublicPort && a.Host == "localhost"
-	return slices.Contains(r.AppPorts, a.Port) || r.DialApp != nil && (isPublic || a.Port == portOf(AppAddr))
+	isAddrOfApp := a.Port == portOf(AppAddr) || a.Port == r.PublicPort && a.Host == "localhost"
+	return slices.Contains(r.AppPorts, a.Port) || r.DialApp != nil && isAddrOfApp
 }
 
 // router leads each connection of a namespace to its place, and remembers the attempts.

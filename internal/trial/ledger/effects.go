@@ -324,10 +324,11 @@ func (r *Reader) findOwnCommits(c *ConsumerFootprint, decoded []database.Commit)
 			if r.isOfRoute() { // the effects of orders are learned without the app's commits
 				callers = callersOf(tx.CommittedBy)
 			}
-			isCalled, mayBeCalled := slices.Contains(callers.Waiting, c.Program), slices.Contains(callers.Earlier, c.Program)
+			isCalled := slices.Contains(callers.Waiting, c.Program)
+			mayBeCalled := isCalled || slices.Contains(callers.Earlier, c.Program)
 			c.commits[i].IsOwn = tx.CommittedBy.Program() == c.Program || isCalled
 			hasRival := c.commits[i].IsOwn && len(tx.Rivals) > 0 || slices.Contains(tx.Rivals, c.Program)
-			c.commits[i].IsContested = hasRival || (isCalled || mayBeCalled) && callers.Only() != c.Program
+			c.commits[i].IsContested = hasRival || mayBeCalled && callers.Only() != c.Program
 			c.commits[i].IsOfHost = tx.CommittedBy.Process() == r.Recorder.Guests.ProcessOf(c.Program)
 		}
 	}
