@@ -157,9 +157,11 @@ func (c *initCommand) takeRoutes(requests manifest.Requests, found sweep.Routes)
 	}
 	c.service.TakeRoutes(requests, routes.Entries(found))
 	for _, r := range found.Judged {
+		guessedKey := ""
 		if r.KeyKind() == history.GuessedKey {
-			c.service.NoteGuessedKey(r.Name, r.Resend.Key.Rule)
+			guessedKey = r.Resend.Key.Rule
 		}
+		c.service.NoteRoute(r.Name, r.Entry().Decides, guessedKey)
 	}
 	return true
 }

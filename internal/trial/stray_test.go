@@ -75,7 +75,7 @@ func learnRouteOfOneEvent(t *testing.T) *route.Route {
 	l.Commits = standingTrial{hasOrder: true, hasRow: true, hasMark: true}.commits()
 	l.Sent = []route.Message{{Message: manifest.Message{Topic: "shop", Body: []byte(body)}, Destination: route.Destination{Kind: brokers.NATS}, Program: faults.Relay, At: 5}}
 	l.Background = route.LearnBackground(route.Pass{Activity: l.Activity, Requests: []route.PlayedRequest{{Call: l.Calls[0]}}, End: time.Hour})
-	r, err := route.Learn(l, nil)
+	r, err := route.Learn(l, manifest.Route{})
 	if err != nil {
 		t.Fatal(err)
 	}

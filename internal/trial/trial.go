@@ -13,7 +13,6 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/history/route"
-	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -105,6 +104,7 @@ type trial struct {
 // returns, every process of the target is dead and every connection is closed, or else the system is suspended.
 func (t *trial) run(ctx context.Context, logs string) error {
 	t.recordHistoryHeader()
+	t.instances.WatchesForks.Store(t.isBaselineOfRoute())
 	err := t.runWithTargetProcesses(ctx, logs, func(ctx context.Context) error {
 		if t.live != nil {
 			return t.live.play(ctx, t)
@@ -227,21 +227,15 @@ func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) 
 		return false, err
 	}
 	t.isAtRest = IsAtRest(result, complete, t.prober.HasRestarted)
-	if t.route != nil && !t.limits.HasFaults {
-		result.Pools, result.Replicas = strings.Join(t.consumersWithPool(), " "), strings.Join(t.instances.Replicas(), " ")
+	if t.isBaselineOfRoute() {
+		result.Pools, result.Replicas = strings.Join(t.instances.ConsumersWithPool(), " "), strings.Join(t.instances.Replicas(), " ")
 	}
 	t.recordDrain(result)
 	return complete, t.readAlarmAfterDrain(ctx, complete)
 }
 
-func (t *trial) consumersWithPool() (instances []string) {
-	for _, in := range t.instances.WithRole(faults.Consumer) {
-		if len(proc.ForkedWorkers(in.LocalPIDs())) > 0 {
-			instances = append(instances, in.ID.String())
-		}
-	}
-	return instances
-}
+// isBaselineOfRoute reports whether the plan needs to know the pools and the replicas of this trial.
+func (t *trial) isBaselineOfRoute() bool { return t.route != nil && !t.limits.HasFaults }
 
 // IsAtRest reports whether the last wait has shown that the target has nothing left to do. After a probe's restart, no process
 // remembers what is missing.

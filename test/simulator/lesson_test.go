@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 )
 
@@ -75,7 +76,7 @@ func commitsOf(steps []step) (a route.Activity) {
 
 // learnWithRetries sends the request again from each stop that the product asks for.
 func (s Service) learnWithRetries(index int, lesson route.Lesson) (*route.Route, error) {
-	first, err := route.Learn(lesson, nil)
+	first, err := route.Learn(lesson, manifest.Route{})
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +90,7 @@ func (s Service) learnWithRetries(index int, lesson route.Lesson) (*route.Route,
 			}
 		}
 	}
-	return route.Learn(lesson, nil)
+	return route.Learn(lesson, manifest.Route{})
 }
 
 func (s Service) learn(index int) (*route.Route, error) {

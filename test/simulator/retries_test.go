@@ -25,7 +25,7 @@ func (p Payment) learn() (*route.Route, error) {
 	b.seen = route.Activity{}
 	b.newAttempt().finish()
 	l.Again = &b.seen
-	r, err := route.Learn(l, nil)
+	r, err := route.Learn(l, manifest.Route{})
 	if err != nil {
 		return nil, err
 	}

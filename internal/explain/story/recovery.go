@@ -37,13 +37,19 @@ func (r recoveryChecks) onlyWaitsForNotifications() bool {
 		})
 }
 
-// listensAgainAfterCommit reports whether the publisher has subscribed to notifications after its broken connection, too late for the order.
+// listensAgainAfterCommit reports whether the publisher has subscribed to notifications after its broken connection, too late for the order,
+// and has not looked into the outbox since.
 func (r recoveryChecks) listensAgainAfterCommit() bool {
-	t := r.publisher.trace
+	p, t := r.publisher, r.publisher.trace
 	cut := t.firstFault(faults.Relay, faults.Cut)
-	return cut != nil && r.anyAfter(cut, func(x *history.Exchange) bool {
-		return x.SentKind() == label.KindListen && x.Succeeded() && x.SentAt() > t.orderCommit.At
+	if cut == nil || len(t.orderCommits) == 0 {
+		return false
+	}
+	listen := t.exchanges.First(func(x *history.Exchange) bool {
+		isLate := x.First.Seq > cut.Seq && x.SentAt() > t.orderCommit.At
+		return isLate && x.Role() == p.role && x.SentKind() == label.KindListen && x.Succeeded()
 	})
+	return listen != nil && (r.probes.cameWithNextOrder() || !r.anyAfter(listen.First, p.usesOutboxTable))
 }
 
 // publishesOnlyAfterRestart reports whether the relay neither published nor claimed the row between a broken connection

@@ -21,6 +21,8 @@ func TestARelayThatOnlyListensNeedsAPoll(t *testing.T) {
 	expect(t, "a cut", woken(after("listen").fault(faults.Cut, relayBroker)), "stopped-for-good", "only when it is notified", "!polling loop")
 	listensAgain := after("listen").fault(faults.Cut, relayDB).ask(relayDB, "listen", "").wait(time.Minute)
 	expect(t, "a cut and a new listen", listensAgain.tell(properties.NoLostEvent, "", history.Lost), "stopped-for-good", "not listening when the row committed", "!never queries")
+	looks := after("listen").fault(faults.Cut, relayDB).ask(relayDB, "listen", "").ask(relayDB, "select outbox idle", "").wait(time.Minute)
+	expect(t, "a look after the new listen", looks.tell(properties.NoLostEvent, "", history.Lost), "stopped-for-good", "!only when it is notified")
 	expect(t, "a cut and no listen", woken(after("set").fault(faults.Cut, relayBroker)), "stopped-for-good", "until the next order", "!never queries")
 }
 

@@ -210,10 +210,11 @@ func TestADigestIsNoMailOfARoute(t *testing.T) {
 		Message
 		count int
 	}{
-		"a digest":         {digest(0), 0},
-		"another order":    {mailOf(0, "bob@shop.test", "Your order 1002"), 1},
-		"a digest for Ann": {mailOf(0, "ann@shop.test", "News of the hour"), 0},
-		"a fresh value":    {mailOf(0, "o2ann@shop.test", "o2Your o2order"), 1},
+		"a digest":          {digest(0), 0},
+		"another order":     {mailOf(0, "bob@shop.test", "Your order 1002"), 1},
+		"a digest for Ann":  {mailOf(0, "ann@shop.test", "News of the hour"), 0},
+		"words that end so": {mailOf(0, "ann@shop.test", "Cross-border reorder"), 0},
+		"a fresh value":     {mailOf(0, "o2ann@shop.test", "o2Your o2order"), 1},
 	} {
 		wantEqual(t, name, len(r.Reader(c.Destination, "o1")(c.Message.Message)), c.count)
 	}

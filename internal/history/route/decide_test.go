@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // lessonOfSteps takes what a request does, in its order. A row is a commit, and a text is a message.
@@ -110,6 +111,17 @@ func TestEqualIDsOfTwoTablesMakeNoDuplicate(t *testing.T) {
 	}
 }
 
+func TestTheKeyDecidesServesOnlyTheListedOutputs(t *testing.T) {
+	l := withBackground(lessonOfSteps(rowOf(outboxrow.Insert, "t1", "1001"), `{"type":"a","id":1001}`, rowOf(outboxrow.Insert, "t2", "2001"), `{"type":"b","id":2001}`))
+	for owes, want := range map[string]string{"a": "insert t1, insert t2", "a b": "insert t1", "": "insert t1"} {
+		r, err := Learn(l, manifest.Route{Decides: []string{"insert t1"}, Owes: strings.Fields(owes)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantEqual(t, owes, strings.Join(r.Entry().Decides, ", "), want)
+	}
+}
+
 func TestARetryFindsTheCommitThatDecides(t *testing.T) {
 	const stored = `{"type":"changed","aggregate":7}`
 	row, entry := rowOf(outboxrow.Insert, "outbox", "2001", "payload", stored), rowOf(outboxrow.Insert, "t2", "3001")
@@ -121,6 +133,7 @@ func TestARetryFindsTheCommitThatDecides(t *testing.T) {
 	}{
 		"refused":                   {rowOf(outboxrow.Delete, "t1", "8"), nil, nil, "delete t1"},
 		"completed":                 {rowOf(outboxrow.Delete, "t1", "8"), nil, []outboxrow.Change{row}, "insert outbox"},
+		"another's row":             {rowOf(outboxrow.Delete, "t1", "8"), nil, []outboxrow.Change{rowOf(outboxrow.Insert, "outbox", "2002", "payload", `{"type":"tick"}`)}, "delete t1"},
 		"refused, beside a row":     {rowOf(outboxrow.Update, "t1", "7"), []outboxrow.Change{entry}, nil, "update t1"},
 		"completed, beside a row":   {rowOf(outboxrow.Update, "t1", "7"), []outboxrow.Change{entry}, []outboxrow.Change{entry, row}, "insert t2"},
 		"refused, but an unrelated": {rowOf(outboxrow.Update, "t1", "8"), []outboxrow.Change{entry}, nil, "insert t2"},

@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
@@ -40,8 +41,9 @@ type Lesson struct {
 	leftOut []string
 }
 
-// Learn returns what the lesson's only call owes. The argument decides is the manifest's key, and may be empty.
-func Learn(l Lesson, decides []string) (*Route, error) {
+// Learn returns what the lesson's only call owes. The manifest's entry may be zero.
+func Learn(l Lesson, entry manifest.Route) (*Route, error) {
+	decides := entry.Decides
 	r, d := &Route{LeftOut: slices.Clone(l.leftOut)}, &decider{writes: writesOf(l), stated: decides, isTaken: map[int]bool{}, again: l.Again, retries: l.Retries}
 	own := l.ownEvents(d.writes)
 	r.noise = takeBackFromNoise(d.writes, l.Background.noise, own)
@@ -56,6 +58,10 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 	var firsts []write
 	isCounted := true
 	for i, e := range events {
+		d.stated = decides
+		if len(entry.Owes) > 0 && !slices.Contains(entry.Owes, e.eventType) {
+			d.stated = nil // a new output may have a commit of its own
+		}
 		if row, isGhost := l.absentRowOf(e); isGhost {
 			r.addGhost(d, e, row)
 		} else {
@@ -63,6 +69,7 @@ func Learn(l Lesson, decides []string) (*Route, error) {
 		}
 		isCounted = isCounted && (rows[i] != nil || e.isSentBy(l.Calls[0]))
 	}
+	d.stated = decides
 	if len(firsts) == 0 { // the manifest may list an output that is gone
 		firsts = d.candidatesFor(event{})
 	}

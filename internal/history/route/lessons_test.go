@@ -38,7 +38,7 @@ func withBackground(l Lesson) Lesson {
 
 func mustLearn(t *testing.T, l Lesson) *Route {
 	t.Helper()
-	r, err := Learn(l, nil)
+	r, err := Learn(l, manifest.Route{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,10 @@ type envelope struct {
 	words []string
 }
 
-var subjectWordPattern = lazyregexp.New(`[\pL\pN]+`)
+var (
+	subjectWordPattern = lazyregexp.New(`[\pL\pN]+`)
+	freshPrefixPattern = lazyregexp.New(`^.*\d`)
+)
 
 func (e event) isMail() bool { return e.Destination.isFinal() && !e.Destination.takesCalls() }
 
@@ -27,11 +30,11 @@ func (e event) envelope() envelope {
 	return envelope{e.Topic, subjectWordPattern.FindAllString(strings.Join(e.Header["Subject"], " "), -1)}
 }
 
-// hasSubjectOf allows half of the words without a digit to differ, such as a month. A fresh value has a prefix.
+// hasSubjectOf allows half of the words without a digit to differ, such as a month. A fresh value begins with its order, such as o1.
 func (v envelope) hasSubjectOf(known envelope) bool {
 	fixed := lists.Keep(known.words, func(word string) bool { return !strings.ContainsAny(word, "0123456789") })
 	shared := lists.Keep(fixed, func(word string) bool {
-		return slices.ContainsFunc(v.words, func(own string) bool { return strings.HasSuffix(own, word) })
+		return slices.ContainsFunc(v.words, func(own string) bool { return own == word || freshPrefixPattern.ReplaceAllString(own, "") == word })
 	})
 	return 2*len(shared) >= len(fixed)
 }

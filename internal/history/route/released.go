@@ -1,6 +1,10 @@
 package route
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+)
 
 // This file says which messages the commits of a trial have set free. A decision says when a message is owed, which may be later.
 
@@ -14,8 +18,8 @@ type source struct {
 }
 
 func (d *decider) sourceAt(w write, isOutboxRow bool) source {
-	nth := d.nthChangeOf(w)
-	return source{nth.Change, nth.n, isOutboxRow}
+	alike := lists.Keep(d.writes[:w.position+1], func(other write) bool { return changeOf(other.Change) == changeOf(w.Change) })
+	return source{changeOf(w.Change), len(alike), isOutboxRow}
 }
 
 // lastNamedBy returns the write after which all rows are there whose keys the event has. That is no earlier than the given one.

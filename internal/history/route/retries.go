@@ -1,6 +1,7 @@
 package route
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -23,27 +24,46 @@ type Stop struct {
 	done, due  nthChange
 }
 
-// nthChange is reached when the app has committed so many rows with a change.
-type nthChange struct {
+// rowKind has the type of event in a row, because others may write to the same outbox.
+type rowKind struct {
 	Change
-	n int
+	eventType string
+}
+
+func kindOfRow(row outboxrow.Change) rowKind {
+	return rowKind{changeOf(row), typeIn(eventOfRow(row).fields)}
+}
+
+func (a Activity) countRows(kind rowKind) (count int) {
+	for _, commit := range a.Commits {
+		count += len(lists.Keep(commit.Changes, func(row outboxrow.Change) bool { return changeOf(row) == kind.Change && kindOfRow(row) == kind }))
+	}
+	return count
+}
+
+func (a Activity) hasRowLike(w write) bool { return a.countRows(kindOfRow(w.Change)) > 0 }
+
+// nthChange is reached when the app has committed so many rows of a kind.
+type nthChange struct {
+	kind rowKind
+	n    int
 }
 
 func (d *decider) nthChangeOf(w write) nthChange {
-	alike := lists.Keep(d.writes[:w.position+1], func(other write) bool { return changeOf(other.Change) == changeOf(w.Change) })
-	return nthChange{changeOf(w.Change), len(alike)}
-}
-
-func (c nthChange) isIn(a Activity) bool {
-	count := 0
-	for _, commit := range a.Commits {
-		count += len(lists.Keep(commit.Changes, func(row outboxrow.Change) bool { return changeOf(row) == c.Change }))
-	}
-	return count >= c.n
+	kind := kindOfRow(w.Change)
+	return nthChange{kind, len(lists.Keep(d.writes[:w.position+1], func(other write) bool { return kindOfRow(other.Change) == kind }))}
 }
 
 // IsReachedBy takes what the request has done so far.
-func (s Stop) IsReachedBy(a Activity) bool { return s.done.isIn(a) && !s.due.isIn(a) }
+func (s Stop) IsReachedBy(a Activity) bool {
+	ofApp := Activity{Commits: lists.Keep(a.Commits, Commit.mayBeOfApp)}
+	return ofApp.countRows(s.done.kind) >= s.done.n && ofApp.countRows(s.due.kind) < s.due.n
+}
+
+// String says what is in doubt without a retry.
+func (s Stop) String() string {
+	return fmt.Sprintf("commits %s, and then %s", s.done.kind.Change, s.due.kind.Change)
+}
 
 // Retry is all that the service has done from the rows of a stop, when it got the request again.
 type Retry struct {
@@ -52,9 +72,7 @@ type Retry struct {
 }
 
 // HasStoredMessage also counts a row that a sweeper has added.
-func (r Retry) HasStoredMessage() bool { return r.hasChange(r.due.Change) }
-
-func (a Activity) hasChange(c Change) bool { return nthChange{c, 1}.isIn(a) }
+func (r Retry) HasStoredMessage() bool { return r.countRows(r.due.kind) > 0 }
 
 // Stops returns the moments from which a retry would say more than the lesson has, in their order.
 func (r *Route) Stops() []Stop { return r.stops[:min(len(r.stops), maxStops)] }
@@ -63,10 +81,10 @@ func (r *Route) Stops() []Stop { return r.stops[:min(len(r.stops), maxStops)] }
 func (d *decider) askRetries(e event, row write, earlier []write) (_ write, isFound bool) {
 	// After an earlier message, a retry may be refused because that part of a bulk request is done.
 	followsMessage := slices.ContainsFunc(d.writes, func(w write) bool { return w.commit < row.commit && d.isTaken[w.position] })
-	if followsMessage || !d.isOnlyMessage(row, e) {
+	if followsMessage || len(d.stated) > 0 || !d.isOnlyMessage(row, e) {
 		return write{}, false
 	}
-	if d.again == nil || d.again.hasChange(changeOf(row.Change)) { // even the whole request keeps no copy from its work
+	if d.again == nil || d.again.hasRowLike(row) { // even the whole request keeps no copy from its work
 		return write{}, false
 	}
 	// A row that is changed again may be a lock.
@@ -109,5 +127,5 @@ func (d *decider) isPreparation(w, row write) bool {
 	if retry, isTried := d.retryAfter(w, row); isTried {
 		again = &retry.Activity
 	}
-	return again != nil && again.hasChange(changeOf(row.Change)) && !again.hasChange(changeOf(w.Change))
+	return again != nil && again.hasRowLike(row) && !again.hasRowLike(w)
 }

@@ -179,12 +179,6 @@ func (r *Route) Entry() (entry manifest.Route) {
 	return entry
 }
 
-// IsDecidedByOutboxRows reports whether no output is due from anything but its own row.
-func (r *Route) IsDecidedByOutboxRows() bool {
-	isOfOtherRow := func(d Decision) bool { return !slices.Contains(r.Outbox, d.Table) }
-	return !slices.ContainsFunc(r.Outputs, func(o Output) bool { return slices.ContainsFunc(o.Due, isOfOtherRow) })
-}
-
 // FailsWithoutFault reports whether the lesson has shown a violation already.
 func (r *Route) FailsWithoutFault() bool { return r.HasLostOutput || r.HasGhost }
 

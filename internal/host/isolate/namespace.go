@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/backlog"
 	"github.com/outboxtest/outboxtest/internal/host/isolate/inside"
@@ -202,7 +203,10 @@ func (n *Namespace) ListeningPorts() []int {
 }
 
 // Attempts returns the distinct connections that were opened so far, in order. It also works after Close.
-func (n *Namespace) Attempts() []Attempt { return n.router.attemptsSoFar() }
+func (n *Namespace) Attempts() []Attempt { return n.AttemptsSince(time.Time{}) }
+
+// AttemptsSince leaves out the addresses that have only been dialed earlier.
+func (n *Namespace) AttemptsSince(begin time.Time) []Attempt { return n.router.attemptsSince(begin) }
 
 // Close ends the keeper and the connections that were not handed over. The caller must end the programs.
 func (n *Namespace) Close() error {

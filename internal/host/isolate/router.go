@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/backlog"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
@@ -77,6 +78,8 @@ type router struct {
 
 	mu       sync.Mutex
 	attempts []Attempt
+	// lastDialedAt has the address of each of the attempts.
+	lastDialedAt map[string]time.Time
 }
 
 func (r *router) routes() *Routes { return r.current.Load() }
@@ -291,6 +294,7 @@ func (r *router) forward(client stream, firstBytes []byte, dial func(context.Con
 func (r *router) record(a Attempt) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	defer r.noteDial(a)
 	alike := 0
 	for i, earlier := range r.attempts {
 		isSameAddr := earlier.Host == a.Host && earlier.Port == a.Port
@@ -313,14 +317,24 @@ func (r *router) record(a Attempt) {
 	}
 }
 
+// noteDial needs the lock.
+func (r *router) noteDial(a Attempt) {
+	if r.lastDialedAt == nil {
+		r.lastDialedAt = map[string]time.Time{}
+	}
+	if slices.ContainsFunc(r.attempts, func(listed Attempt) bool { return listed.Host == a.Host && listed.Port == a.Port }) {
+		r.lastDialedAt[a.Addr()] = time.Now()
+	}
+}
+
+func (r *router) attemptsSince(begin time.Time) []Attempt {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.DeleteFunc(withoutPassingTLSFailures(r.attempts), func(a Attempt) bool { return r.lastDialedAt[a.Addr()].Before(begin) })
+}
+
 func (r *router) hasLedToBroker(a Attempt) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.ContainsFunc(r.attempts, func(earlier Attempt) bool { return earlier.LedTo == LedToBroker && earlier.Addr() == a.Addr() })
-}
-
-func (r *router) attemptsSoFar() []Attempt {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return withoutPassingTLSFailures(r.attempts)
 }

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
@@ -39,7 +40,7 @@ func attemptsAfter(t *testing.T, routes Routes, port int, sent string) []Attempt
 	r := &router{ctx: t.Context(), findClient: findNoClient}
 	r.current.Store(&routes)
 	r.route(socket.(*net.TCPConn), netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(port)), r.backlog.Begin())
-	return r.attemptsSoFar()
+	return r.attemptsSince(time.Time{})
 }
 
 func TestTheAppsPortCountsForMoreThanTheUsualPortsOfServers(t *testing.T) {

@@ -1,11 +1,13 @@
 package routes
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
@@ -49,16 +51,28 @@ func (f *finder) doubtsAboutPass() (doubts []string) {
 	if f.commandFailure != "" {
 		doubts = append(doubts, "the tests may not have reached every route, because "+f.commandFailure)
 	}
-	m := f.run.Target.Manifest
-	for _, a := range f.refused {
-		// The recording of init may have got that destination after a refusal.
-		isServed := slices.ContainsFunc(manifest.DestinationNames(m), func(name string) bool { return m.Destinations[name].Address == a.Addr() })
-		if !isServed && !slices.Contains(m.Requests.Waives, a.Addr()) {
-			doubts = lists.AppendNew(doubts, fmt.Sprintf("%s dialed %s (%s) after your requests began, and the manifest has no server there, so what it sends is not tested; "+
-				"add it under destinations, or run init again with --force; if it sends nothing that matters, list '%[2]s' under requests.waives", a.Role, a.Addr(), a.Protocol))
+	for _, a := range f.attempts {
+		if doubt := doubtAbout(a, f.run.Target.Manifest); doubt != "" {
+			doubts = lists.AppendNew(doubts, fmt.Sprintf("%s; if it sends nothing that matters, list '%s' under requests.waives", doubt, a.Addr()))
 		}
 	}
 	return doubts
+}
+
+// doubtAbout returns "" unless what follows from the connection is not tested.
+func doubtAbout(a isolate.Attempt, m manifest.Manifest) string {
+	// The recording of init may have got that destination after a refusal.
+	isServed := slices.ContainsFunc(manifest.DestinationNames(m), func(name string) bool { return m.Destinations[name].Address == a.Addr() })
+	isAtApp := a.Host == "localhost" && a.Port == cmp.Or(m.Requests.Port, m.App.Port)
+	switch {
+	case slices.Contains(m.Requests.Waives, a.Addr()):
+	case isAtApp && a.Role == manifest.RoleRelay:
+		return fmt.Sprintf("the relay calls the app at %s, where a stub answers it, so what the app does for those calls is not tested", a.Addr())
+	case isolate.MayMissDestination(a) && !isolate.AsksAboutMachine(a) && !isServed:
+		return fmt.Sprintf("%s dialed %s (%s) after your requests began, and the manifest has no server there, so what it sends is not tested; "+
+			"add it under destinations, or run init again with --force", a.Role, a.Addr(), a.Protocol)
+	}
+	return ""
 }
 
 func describeCrowded(name string) string {

@@ -34,14 +34,13 @@ func Known(found sweep.Routes) sweep.RouteSource {
 	return func(context.Context, *sweep.Run, scenario.Scenario) (sweep.Routes, error) { return found, nil }
 }
 
-// Entries returns the value of the manifest's key routes.
+// Entries returns the value of the manifest's key routes. It has no key decides, which would overrule what a later version of the
+// service does.
 func Entries(found sweep.Routes) map[string]manifest.Route {
 	entries := map[string]manifest.Route{}
 	for _, r := range found.Judged {
 		entry := r.Entry()
-		if r.IsDecidedByOutboxRows() { // the key would hide a commit that a later version makes before those
-			entry.Decides = nil
-		}
+		entry.Decides = nil
 		entries[r.Name] = entry
 	}
 	return entries

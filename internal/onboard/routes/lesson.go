@@ -219,10 +219,15 @@ func describeTargetError(ctx context.Context, err error) string {
 	return ""
 }
 
+// prepare lets each order send the lesson's session, and then the request.
+func (l *lesson) prepare(o *trial.Observed, request manifest.Request) error {
+	return o.Instances.UsePlace(append(slices.Clip(l.session), request))
+}
+
 // send returns what follows from so many calls with the request.
 func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.Request, count int) (seen route.Lesson, err error) {
 	seen = route.Lesson{EarlierRows: l.earlierRows, Background: l.Background}
-	if err := o.Instances.UsePlace(append(slices.Clip(l.session), request)); err != nil {
+	if err := l.prepare(o, request); err != nil {
 		return seen, err
 	}
 	before, stopSpacing := o.ReadRows(ctx, l.oldRows), o.SpaceDeliveries(ctx)
@@ -302,10 +307,10 @@ func (l *lesson) isLike(other *lesson) bool {
 
 // routeFor returns what the request owes by the manifest's entry, which may be zero.
 func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
-	if slices.Equal(entry.Decides, l.entry.Decides) { // init has written them, and they are no correction
+	if slices.Equal(entry.Decides, l.entry.Decides) && len(l.stops) == 0 { // they are no correction
 		entry.Decides = nil
 	}
-	r, err := route.Learn(l.Lesson, entry.Decides)
+	r, err := route.Learn(l.Lesson, entry)
 	if err != nil {
 		return nil, err
 	}

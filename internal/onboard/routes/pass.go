@@ -65,8 +65,8 @@ type playback struct {
 	failureByName map[string]string
 	// commandFailure is a sentence about a test command that has failed, or "".
 	commandFailure string
-	// refused has the connections that have led nowhere since the first request.
-	refused []isolate.Attempt
+	// attempts has the connections since the start of the service.
+	attempts []isolate.Attempt
 	// crowdedNames has the routes of which some kind has no sample.
 	crowdedNames []string
 	// playedNames has each route with a request that has worked.
@@ -91,14 +91,14 @@ type Player struct {
 	// countAtLastRest is the length of played when the service was last given time for its work.
 	countAtLastRest int
 	isAlwaysBusy    bool
-	attemptsOfStart []isolate.Attempt
+	begunAt         time.Time
 }
 
 // NewPlayer returns a player that holds the lock while it reads the trial's database.
 func NewPlayer(live *trial.Observed, reading sync.Locker) *Player {
 	p := &Player{live: live, turn: make(chan struct{}, 1), mu: reading, outlinesByName: map[string][]string{}}
 	p.failureByName, p.bootTime, p.isRemembered = map[string]string{}, live.Elapsed(), true
-	p.attemptsOfStart = live.Instances.Attempts()
+	p.begunAt = time.Now()
 	return p
 }
 
@@ -145,9 +145,7 @@ func (p *Player) Finish(ctx context.Context, show func(line string)) error {
 		return err
 	}
 	p.whole.Polls, p.isAlwaysBusy = idle.end(), !p.live.AwaitIdle(ctx, route.MinRestTime)
-	p.refused = lists.Keep(p.live.Instances.Attempts(), func(a isolate.Attempt) bool {
-		return isolate.MayMissDestination(a) && !isolate.AsksAboutMachine(a) && !slices.Contains(p.attemptsOfStart, a)
-	})
+	p.attempts = p.live.Instances.AttemptsSince(p.begunAt)
 	return ctx.Err()
 }
 

@@ -50,7 +50,7 @@ func (l *lesson) tryRetries(ctx context.Context, job lessonJob) error {
 
 // saveStatesAtStops has nil for a stop that was not seen.
 func (l *lesson) saveStatesAtStops(ctx context.Context, o *trial.Observed) ([]*trial.State, error) {
-	if err := o.Instances.UsePlace(append(slices.Clip(l.session), l.request)); err != nil {
+	if err := l.prepare(o, l.request); err != nil {
 		return nil, err
 	}
 	states := make([]*trial.State, len(l.stops))
@@ -73,7 +73,7 @@ func (l *lesson) saveStatesAtStops(ctx context.Context, o *trial.Observed) ([]*t
 // retryFrom returns nil if the answer says that the request may work later.
 func (l *lesson) retryFrom(ctx context.Context, job lessonJob, state *trial.State, s route.Stop) (retry *route.Retry, _ error) {
 	err := job.observe(ctx, state, l, func(ctx context.Context, o *trial.Observed) error {
-		if err := o.Instances.UsePlace(append(slices.Clip(l.session), l.request)); err != nil {
+		if err := l.prepare(o, l.request); err != nil {
 			return err
 		}
 		status := o.Place(ctx, scenario.Order{Order: "o1"}).Response.Status

@@ -222,6 +222,9 @@ func (f *finder) addJudged(name string, l *lesson, r *route.Route) {
 	if r.Doubt != "" {
 		f.found.Doubts = append(f.found.Doubts, name+" "+r.Doubt)
 	}
+	if stops := r.Stops(); len(stops) > 0 {
+		f.found.Doubts = append(f.found.Doubts, fmt.Sprintf("%s %s, and could not be sent again from between the two; write under its key decides which of them makes the event due", name, stops[0]))
+	}
 	if l.isUrgent && r.KeyKind().IsSent() {
 		f.found.Doubts = append(f.found.Doubts, name+" is accepted only for seconds after its recording, so its later retries are not tested: allow five minutes in the test")
 	}

@@ -2,6 +2,7 @@ package service
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -133,11 +134,20 @@ func (svc *Service) TakeRoutes(requests manifest.Requests, routes map[string]man
 		return
 	}
 	svc.Draft.Note(RoutesKey, "Each route owes what followed from it without a fault, once the change that decides has committed. "+
-		"Move a line that may get lost by design to the key waives. Each run also tests the routes and the outputs that are not listed.")
+		"Each run learns that change anew, unless you write the key decides. Move a line that may get lost by design to the key waives. Each run also tests the routes and the outputs that are not listed.")
 }
 
-// NoteGuessedKey tells the reader of the manifest how to confirm a route's key, or to deny it.
-func (svc *Service) NoteGuessedKey(name, rule string) {
-	svc.Draft.Note(draft.Key(yamlfile.JoinKey(string(RoutesKey), name)), "Its key seems to be %s, so a repeated effect is only a warning. "+
-		"Write key: %[1]s to make that a failure, or key: %s if each request is a new one.", rule, manifest.NoKey)
+// NoteRoute tells the reader of the manifest what each run learns about a route, and how to correct that. Both guesses may be empty.
+func (svc *Service) NoteRoute(name string, decides []string, guessedKey string) {
+	var sentences []string
+	if len(decides) > 0 {
+		sentences = append(sentences, fmt.Sprintf("Seen: decides: [%s].", strings.Join(decides, ", ")))
+	}
+	if guessedKey != "" {
+		sentences = append(sentences, fmt.Sprintf("Its key seems to be %s, so a repeated effect is only a warning. "+
+			"Write key: %[1]s to make that a failure, or key: %s if each request is a new one.", guessedKey, manifest.NoKey))
+	}
+	if len(sentences) > 0 {
+		svc.Draft.Note(draft.Key(yamlfile.JoinKey(string(RoutesKey), name)), "%s", strings.Join(sentences, " "))
+	}
 }

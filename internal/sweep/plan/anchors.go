@@ -19,6 +19,8 @@ const (
 	EventStored Anchor = "event-stored"
 	// FirstPublish is the moment before the first publish.
 	FirstPublish Anchor = "first-publish"
+	// FirstPublishes is [FirstPublish], and the first call or mail of each later kind of job.
+	FirstPublishes Anchor = "first-publishes"
 	// FirstAckedPublish is the moment before the first publish that the broker answers.
 	FirstAckedPublish Anchor = "first-acked-publish"
 	// FirstRoute is the moment before a consumer first binds a queue or creates a stream.
@@ -92,6 +94,8 @@ func (l *anchorLocator) findSitesWithOneConsumer(a Anchor) []anchorSite {
 		return l.eventStoredSites()
 	case FirstPublish:
 		return l.firstPublishSites(func(e *history.Exchange) bool { return !e.LabelDependsOnReply })
+	case FirstPublishes:
+		return append(l.findSitesWithOneConsumer(FirstPublish), l.publishesOfLaterJobs()...)
 	case FirstAckedPublish:
 		return l.firstPublishSites(func(e *history.Exchange) bool { return e.IsTwoWay() })
 	case FirstRoute:

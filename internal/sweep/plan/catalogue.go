@@ -82,13 +82,13 @@ func Catalogue() []Row {
 	}, {
 		Name:   "broker-outage",
 		Reason: "A relay that counts its attempts runs out of retries. It then deletes the event, sets it aside, or skips it for ever.",
-		Anchor: FirstPublish,
+		Anchor: FirstPublishes,
 		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Cut, Lasts: faults.TheFirstRetries}},
 		Mutant: "relay-counts-its-tries", Twin: "relay-doubles-its-pauses", IsQuick: true,
 	}, {
 		Name:   "long-broker-outage",
 		Reason: "A relay whose retries take minutes runs out of them. Only a clock that skips can afford this cell.",
-		Anchor: FirstPublish,
+		Anchor: FirstPublishes,
 		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Cut, Lasts: faults.TheRetries}},
 		Mutant: "relay-retries-for-minutes", Twin: "relay-retries-for-ever", IsQuick: true,
 	}, {

@@ -43,14 +43,17 @@ func (l *anchorLocator) findSites(a Anchor) []anchorSite {
 	return sites
 }
 
-// withFirstCellOfEachDestination adds the first of all cells at each further destination for which none is chosen.
-func withFirstCellOfEachDestination(chosen, all []Cell) []Cell {
+// withFirstCellOfEachSender adds the first of all cells at each further destination and at each later job for which none is chosen.
+func withFirstCellOfEachSender(chosen, all []Cell) []Cell {
 	for _, c := range all {
-		at := c.Fault.At.Link
+		at := *c.Fault.At
 		isAlike := func(known Cell) bool {
-			return known.Fault.At.Link.Server == at.Server && known.Fault.At.Link.Role == at.Role
+			if c.IsOfLaterJob {
+				return *known.Fault.At == at
+			}
+			return known.Fault.At.Link.Server == at.Link.Server && known.Fault.At.Link.Role == at.Link.Role
 		}
-		if at.Server.DestinationName() != "" && !slices.ContainsFunc(chosen, isAlike) {
+		if (c.IsOfLaterJob || at.Link.Server.DestinationName() != "") && !slices.ContainsFunc(chosen, isAlike) {
 			chosen = append(chosen, c)
 		}
 	}

@@ -11,30 +11,52 @@ import (
 )
 
 // One request may lead to several kinds of job. If the first waits out an outage, the others never meet it. So this file gives them
-// points of their own. Its locators have one consumer.
+// points of their own. Its locators have one consumer and one destination.
 
 // maxLaterJobs limits the points of each kind.
 const maxLaterJobs = 4
 
-// firstDeliveryOfEachType returns those for the first request of a route.
-func (l *anchorLocator) firstDeliveryOfEachType() (deliveries history.Exchanges) {
+// firstOfEachType returns those of the exchanges that carry a new type of event for the first request of a route.
+func (l *anchorLocator) firstOfEachType(all history.Exchanges) (first history.Exchanges) {
 	v := l.run.traffic.View
-	if l.run.Name != RunStepwise || v.Trial.Route == "" || !l.options.HasOwnConsumer {
+	if l.run.Name != RunStepwise || v.Trial.Route == "" {
 		return nil
 	}
 	typeByID, isSeen := map[string]string{}, map[string]bool{}
 	for _, m := range v.LatestReading(history.LedgerLog).Log {
 		typeByID[m.EventID] = m.Type
 	}
-	for _, e := range l.run.exchanges {
-		isDelivery := e.IsOf(faults.Consumer) && e.Kind == label.KindDeliver
-		for _, c := range lists.Keep(e.CarriedEvents, func(history.Carried) bool { return isDelivery && l.run.stepOf(e) == 0 }) {
+	for _, e := range lists.Keep(all, func(e *history.Exchange) bool { return l.run.stepOf(e) == 0 }) {
+		for _, c := range e.CarriedEvents {
 			if !isSeen[typeByID[c.EventID]] {
-				isSeen[typeByID[c.EventID]], deliveries = true, append(deliveries, e)
+				isSeen[typeByID[c.EventID]], first = true, append(first, e)
 			}
 		}
 	}
-	return deliveries
+	return first
+}
+
+func (l *anchorLocator) firstDeliveryOfEachType() history.Exchanges {
+	return l.firstOfEachType(lists.Keep(l.run.exchanges, func(e *history.Exchange) bool {
+		return l.options.HasOwnConsumer && e.IsOf(faults.Consumer) && e.Kind == label.KindDeliver
+	}))
+}
+
+// publishesOfLaterJobs is for a sender of calls or mails, which is often a queue of jobs. All mails have one type, so the last counts too.
+func (l *anchorLocator) publishesOfLaterJobs() (sites []anchorSite) {
+	all := lists.Keep(l.publishes(), func(e *history.Exchange) bool {
+		return l.run.stepOf(e) == 0 && !e.LabelDependsOnReply && descriptorAt(l.run.traffic, e, l.options.Broker).IsFinal
+	})
+	first := l.firstOfEachType(all)
+	if len(first) > 0 && descriptorAt(l.run.traffic, first[0], l.options.Broker).TakesMail {
+		first = append(first, all[len(all)-1])
+	}
+	for _, e := range lists.Keep(slices.Compact(first), func(e *history.Exchange) bool { return e != all[0] }) {
+		site := siteBefore(e)
+		site.isOfLaterJob = true
+		sites = append(sites, site)
+	}
+	return sites[:min(len(sites), maxLaterJobs)]
 }
 
 func (l *anchorLocator) startsOfLaterJobs() (sites []anchorSite) {
@@ -81,14 +103,4 @@ func (l *anchorLocator) hasJudgedEffect(e *history.Exchange) bool {
 		})
 	}
 	return e.TransactionSoFar().Any(func(x *history.Exchange) bool { return slices.ContainsFunc(x.Label.Statements(), isJudged) })
-}
-
-// withFirstCellOfEachJob adds the first of all cells at each point of a later job.
-func withFirstCellOfEachJob(chosen, all []Cell) []Cell {
-	for _, c := range lists.Keep(all, func(c Cell) bool { return c.IsOfLaterJob }) {
-		if !slices.ContainsFunc(chosen, func(known Cell) bool { return *known.Fault.At == *c.Fault.At }) {
-			chosen = append(chosen, c)
-		}
-	}
-	return chosen
 }

@@ -78,7 +78,7 @@ func quickCatalogueCells(all []Cell) (cells []Cell) {
 	for _, row := range Catalogue() {
 		own := slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return !row.IsQuick || c.CatalogueRowName != row.Name })
 		if !row.HasAllCellsInQuick {
-			own = withFirstCellOfEachJob(withFirstCellOfEachDestination(firstCellOfEachConsumer(own), own), own)
+			own = withFirstCellOfEachSender(firstCellOfEachConsumer(own), own)
 		}
 		for i := range own {
 			if row.HasOneOrderInQuick {

@@ -153,7 +153,10 @@ func (s *isolation) addDestination(board *wire.Board, link faults.Link, d *Desti
 	s.furtherEntrances[d.Server] = entrance
 	s.destinations = append(s.destinations, isolate.Destination{
 		Name: string(d.Server), Protocol: isolate.Protocol(d.Kind()), UsualAddr: d.usualAddr,
-		HandOver: func(client net.Conn, firstBytes []byte) { entrance.Admit(client, firstBytes, replaceLogin) },
+		HandOver: func(client net.Conn, firstBytes []byte) {
+			s.noteForkedClient(client)
+			entrance.Admit(client, firstBytes, replaceLogin)
+		},
 	})
 	return addr, err
 }

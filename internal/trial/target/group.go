@@ -41,6 +41,8 @@ type Group struct {
 	Board *wire.Board
 	// Pooler is nil unless an instance is behind PgBouncer. [Launcher.AddInstancesToGroup] starts it.
 	Pooler *pgbouncer.Pooler
+	// WatchesForks costs a look at all processes for each connection of a consumer.
+	WatchesForks atomic.Bool
 	// BeforeAppCall may hold a function that delays a consumer's call to the app.
 	BeforeAppCall atomic.Pointer[func()]
 	// RecordEvent adds an event to the history.

@@ -50,6 +50,8 @@ type Instance struct {
 	besideScript string
 	// hasFinishedFirstStart is true once a process has been ready, or has missed its readiness timeout.
 	hasFinishedFirstStart atomic.Bool
+	// hasForked is true once a forked worker has opened a connection.
+	hasForked atomic.Bool
 	// isSpare hides an instance that only other trials of the group use.
 	isSpare atomic.Bool
 

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
@@ -35,7 +36,8 @@ const defaultIsolatedPort = 14431
 // close, attempts and explain do nothing on a nil isolation.
 type isolation struct {
 	launcher *Launcher
-	name     string // of the instance or the command
+	instance *Instance // nil for a command
+	name     string    // of the instance or the command
 	role     string
 	port     int
 	// createsSchema is true for the migration command, and for the app on the template database.
@@ -78,7 +80,7 @@ func newIsolation(l *Launcher, in *Instance) *isolation {
 		return nil
 	}
 	return &isolation{
-		launcher: l, name: in.ID.String(), role: in.ID.Role, createsSchema: in.group == nil, isPooled: in.IsPooled, port: l.isolatedPort(in), image: in.image,
+		launcher: l, instance: in, name: in.ID.String(), role: in.ID.Role, createsSchema: in.group == nil, isPooled: in.IsPooled, port: l.isolatedPort(in), image: in.image,
 		entrances: map[faults.Server]wire.Entrance{}, furtherEntrances: map[faults.Server]wire.Entrance{},
 	}
 }
@@ -121,6 +123,7 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 		if at.LedTo == isolate.LedToDatabase {
 			entrance, logIn = s.entrances[faults.Postgres].DialedAt(at.Addr()), func(server net.Conn) io.ReadWriteCloser { return toDatabase(at, server) }
 		}
+		s.noteForkedClient(client)
 		entrance.Admit(client, firstBytes, followed(logIn, answers))
 	}
 	routes.Destinations, routes.OfferTLS = s.destinations, s.tlsOffer()
@@ -208,11 +211,13 @@ func (s *isolation) close() error {
 	return s.namespace.Close()
 }
 
-func (s *isolation) attempts() []isolate.Attempt {
+func (s *isolation) attempts() []isolate.Attempt { return s.attemptsSince(time.Time{}) }
+
+func (s *isolation) attemptsSince(begin time.Time) []isolate.Attempt {
 	if s == nil || s.namespace == nil {
 		return nil
 	}
-	return s.namespace.Attempts()
+	return s.namespace.AttemptsSince(begin)
 }
 
 // describeRefused says what the program has asked for and not got, or returns "".
@@ -283,9 +288,12 @@ func (l *Launcher) migrateInIsolation(ctx context.Context, a manifest.Addresses,
 }
 
 // Attempts returns where the isolated instances have connected, or tried to. It also works after [Group.Release].
-func (g *Group) Attempts() (all []isolate.Attempt) {
+func (g *Group) Attempts() []isolate.Attempt { return g.AttemptsSince(time.Time{}) }
+
+// AttemptsSince leaves out the addresses that have only been dialed earlier.
+func (g *Group) AttemptsSince(begin time.Time) (all []isolate.Attempt) {
 	for _, in := range g.withSpares() {
-		for _, a := range in.isolation.attempts() {
+		for _, a := range in.isolation.attemptsSince(begin) {
 			a.Role = in.ID.Role
 			all = append(all, a)
 		}
