@@ -76,7 +76,7 @@ func (c *initCommand) openRecorder() (err error) {
 	return c.explainRecordError(err)
 }
 
-// recordAndWatch looks for an order only if the user has typed or described one, or if the requests give no route.
+// recordAndWatch looks for an order only if the user has typed or described one.
 func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session, path string) (watched *watch.Findings, err error) {
 	search := &orders.Search{Supplier: c.supplier}
 	if c.records {
@@ -116,9 +116,6 @@ func (c *initCommand) recordRoutes(ctx context.Context, s *session.Session, sear
 	}
 	if hasRoutes, err := c.findRoutesOfRecording(ctx, s, path); hasRoutes || err != nil {
 		return c.recorder.LastStart(), err
-	}
-	if found, err = search.TryRecorded(ctx, s, c.recorder.Sent()); found != nil || err != nil {
-		return found, err
 	}
 	found = c.recorder.LastStart()
 	found.Failure, found.LogsDir = c.recorder.FailureWithoutRoute(), "" // later starts have replaced the logs

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
@@ -15,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/spec/grpcwire"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/sweep"
@@ -96,6 +98,9 @@ func (c *initCommand) requestsOfCommand(manifestDir string) (manifest.Requests, 
 }
 
 func (c *initCommand) saveRecording(file string) error {
+	if slices.ContainsFunc(c.recorder.Exchanges(), func(x har.Exchange) bool { return grpcwire.IsCall(x.Header) }) {
+		return errors.New("the bytes of a gRPC call do not show which field is a password; put your calls into a script, and give that after --")
+	}
 	dir := filepath.Dir(file)
 	stored, err := secret.ReadStore(os.DirFS(dir))
 	if err != nil {

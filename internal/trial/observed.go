@@ -32,8 +32,10 @@ type Observed struct {
 	// BusyTime is the part of all pauses in which the service was at work.
 	BusyTime time.Duration
 
-	deliveryHolds    []*wire.MessageHold
+	deliveryHolds    []*wire.DeliveryHold
 	heldAppCallCount atomic.Int64
+	busyHostCount    atomic.Int64
+	timeOfHosts      map[faults.Role][]footprint.Span
 	forgottenCount   int
 	// stuckCountByConsumer counts the messages that a consumer has left unacknowledged through several deliveries.
 	stuckCountByConsumer map[string]int
@@ -114,7 +116,7 @@ func (o *Observed) Activity(ctx context.Context, since time.Duration, withAuthor
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	isNew := func(m route.Message) bool { return m.At >= since }
-	a.Sent, a.Delivered = lists.Keep(o.sent, isNew), lists.Keep(o.delivered, isNew)
+	a.Sent, a.Delivered, a.TimeOfHosts = lists.Keep(o.sent, isNew), lists.Keep(o.delivered, isNew), o.timeOfHosts
 	a.Undone = lists.Keep(o.rollbacks.Undone, func(u route.UndoneInsert) bool { return u.At >= since })
 	return a, err
 }
@@ -165,7 +167,7 @@ func (o *Observed) TrafficCount() int {
 // Pause skips at most one step if the service is idle, and otherwise lets it work for a moment.
 func (o *Observed) Pause(ctx context.Context, step time.Duration) error {
 	const moment = 20 * time.Millisecond
-	begin, isHolding := time.Now(), slices.ContainsFunc(o.deliveryHolds, (*wire.MessageHold).IsHeld) || o.heldAppCallCount.Load() > 0
+	begin, isHolding := time.Now(), slices.ContainsFunc(o.deliveryHolds, (*wire.DeliveryHold).IsHeld) || o.heldAppCallCount.Load()+o.busyHostCount.Load() > 0
 	if !isHolding {
 		if hasSkipped, err := o.SkipIfIdle(ctx, step); hasSkipped || err != nil {
 			return cmp.Or(err, o.Err())

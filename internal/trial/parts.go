@@ -70,6 +70,7 @@ func (t *trial) createComponentsWithoutServers(j *Job) (err error) {
 		t.instances.Noun, t.instances.Log, t.instances.RepeatsEarlyRequest = brokers.Of(l.Target.Broker.Kind).Noun, l.Log, manifest.HasOnlyRoutes(l.Target.Manifest)
 		t.system.connectGroup(t.instances, j.startMonitor)
 	}
+	t.instances.Guests.Store(&t.recorder.Guests)
 	if t.route != nil {
 		t.useRoute()
 	}

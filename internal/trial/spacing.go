@@ -6,46 +6,121 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
 // SpaceDeliveries gives the consumers their next messages one at a time, until stop is called. A worker that has fetched several
 // jobs at once does not show which of them a commit belongs to.
 func (o *Observed) SpaceDeliveries(ctx context.Context) (stop func()) {
-	const maxSpaced, longestJob = 20, 10 * time.Second
 	o.mu.Lock()
 	first := len(o.delivered)
 	o.mu.Unlock()
-	holds := make([]*wire.MessageHold, maxSpaced)
-	for i := range holds {
-		holds[i] = o.trial.proxyBoard.HoldDeliveryAfter(faults.Consumer, i+1)
-	}
-	o.deliveryHolds = holds
 	ctx, cancel := context.WithCancel(ctx)
 	o.Instances.BeforeAppCall.Store(new(func() { o.awaitTurnAtApp(ctx) }))
+	o.deliveryHolds, o.timeOfHosts = nil, map[faults.Role][]footprint.Span{}
+	spacers := []*spacer{o.newSpacer(faults.Consumer)}
+	for _, host := range manifest.PossibleHosts(o.trial.launcher.Target) {
+		spacers = append(spacers, o.newSpacer(host))
+	}
 	var spacing sync.WaitGroup
-	var releasedAt []time.Duration
-	spacing.Go(func() {
-		for _, hold := range holds {
-			select {
-			case <-ctx.Done():
-			case <-hold.Held():
-				o.AwaitIdle(ctx, longestJob)
-				releasedAt = append(releasedAt, o.Elapsed())
-			}
-			hold.Release()
-		}
-	})
+	for _, s := range spacers {
+		spacing.Go(func() { s.run(ctx) })
+	}
 	return sync.OnceFunc(func() {
 		o.Instances.BeforeAppCall.Store(nil)
 		cancel()
 		spacing.Wait()
-		o.postponeDeliveries(first, append([]time.Duration{0}, releasedAt...))
+		for _, s := range spacers {
+			o.postponeDeliveries(s.role, first, s.releasedAt)
+			if len(s.timeOfHost) > 0 {
+				o.timeOfHosts[s.role] = s.timeOfHost
+			}
+		}
 	})
+}
+
+// spacer holds back each delivery to a role until the service is idle. An app or a relay thus shows what it commits without its guest.
+type spacer struct {
+	*Observed
+	role       faults.Role
+	holds      []*wire.DeliveryHold
+	releasedAt []time.Duration
+	// timeOfHost is [route.Activity.TimeOfHosts].
+	timeOfHost []footprint.Span
+}
+
+func (o *Observed) newSpacer(role faults.Role) *spacer {
+	const maxToConsumers, maxToHost = 21, 64
+	s, first, end := &spacer{Observed: o, role: role}, 0, maxToHost
+	if role == faults.Consumer { // its commits are its own, so its first message need not wait
+		s.releasedAt, first, end = []time.Duration{0}, 1, maxToConsumers
+	}
+	for n := first; n < end; n++ {
+		s.holds = append(s.holds, o.trial.proxyBoard.HoldDeliveryAfter(role, n))
+	}
+	o.deliveryHolds = append(o.deliveryHolds, s.holds...)
+	return s
+}
+
+func (s *spacer) run(ctx context.Context) {
+	for _, hold := range s.holds {
+		select {
+		case <-ctx.Done():
+		case <-hold.Held():
+			s.deliver(ctx, hold)
+		}
+		hold.Answers.Release()
+		hold.Release()
+	}
+}
+
+func (s *spacer) deliver(ctx context.Context, hold *wire.DeliveryHold) {
+	const longestJob = 10 * time.Second
+	if s.role == faults.Consumer {
+		s.AwaitIdle(ctx, longestJob)
+		s.releasedAt = append(s.releasedAt, s.Elapsed())
+		return
+	}
+	s.busyHostCount.Add(1)
+	defer s.busyHostCount.Add(-1)
+	patience, cancel := context.WithTimeout(ctx, outlook.AnswerTime/2) // the request may be waiting for this very message, on the real clock
+	defer cancel()
+	s.AwaitIdle(patience, outlook.AnswerTime/2)
+	s.releasedAt = append(s.releasedAt, s.Elapsed())
+	if len(s.timeOfHost) == 0 {
+		s.timeOfHost = []footprint.Span{{To: s.Elapsed()}}
+	}
+	hold.Release()
+	s.AwaitIdle(ctx, longestJob)
+	if !hold.AwaitsAnswer() {
+		return
+	}
+	select { // the relay marks its row only after that answer
+	case <-hold.Answers.Held():
+	case <-ctx.Done():
+	case <-time.After(longestJob):
+	}
+	begin := s.Elapsed()
+	hold.Answers.Release()
+	s.AwaitIdle(ctx, longestJob)
+	s.timeOfHost = append(s.timeOfHost, footprint.Span{From: begin, To: s.Elapsed()})
+}
+
+// AwaitGuests returns when no consumer inside the app or the relay is at work. Its commits would look like those of the next request.
+func (o *Observed) AwaitGuests(ctx context.Context) error {
+	const interval = 5 * time.Millisecond
+	for o.busyHostCount.Load() > 0 {
+		if err := wait.Sleep(ctx, interval); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // awaitTurnAtApp lets the app finish the request and its relay's marks, so that its next commits are those of a consumer's call.
@@ -56,28 +131,6 @@ func (o *Observed) awaitTurnAtApp(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, belowUsualTimeouts)
 	defer cancel()
 	o.AwaitIdle(ctx, belowUsualTimeouts)
-}
-
-// HoldDeliveryToApp keeps a consumer inside the app waiting until the request has done all that it can, or until stop is called.
-// Otherwise that consumer's commit may come before the answer, and look like the request's own.
-func (o *Observed) HoldDeliveryToApp(ctx context.Context) (stop func()) {
-	hold := o.trial.proxyBoard.HoldDeliveryAfter(faults.App, 0)
-	ctx, cancel := context.WithCancel(ctx)
-	var holding sync.WaitGroup
-	holding.Go(func() {
-		defer hold.Release()
-		select {
-		case <-ctx.Done():
-		case <-hold.Held(): // the request may be waiting for this very message
-			ctx, cancel := context.WithTimeout(ctx, outlook.AnswerTime/2) // the request's own timeout is on the real clock
-			defer cancel()
-			o.AwaitIdle(ctx, outlook.AnswerTime/2)
-		}
-	})
-	return func() {
-		cancel()
-		holding.Wait()
-	}
 }
 
 // AfterEachCommit calls look with all that the service has done, while the app waits for the answer to a commit. Until stop has
@@ -119,11 +172,11 @@ func (o *Observed) lookAtCommits(ctx context.Context, look func(route.Activity) 
 }
 
 // postponeDeliveries gives the deliveries from that index the times at which the consumers got them. The proxies saw them earlier.
-func (o *Observed) postponeDeliveries(first int, releasedAt []time.Duration) {
+func (o *Observed) postponeDeliveries(role faults.Role, first int, releasedAt []time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for i := first; i < len(o.delivered); i++ {
-		if m := &o.delivered[i]; m.Program.Base() == faults.Consumer {
+	for i := first; i < len(o.delivered) && len(releasedAt) > 0; i++ {
+		if m := &o.delivered[i]; m.Program.Base() == role {
 			m.At, releasedAt = max(m.At, releasedAt[0]), releasedAt[min(1, len(releasedAt)-1):]
 		}
 	}

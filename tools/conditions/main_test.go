@@ -2,8 +2,11 @@ package main
 
 import (
 	"fmt"
+	"go/ast"
+	"go/parser"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -26,15 +29,30 @@ func TestOnlyNewDenseExpressionsAreReported(t *testing.T) {
 			commitAll(t)
 			writeExpression(t, "old.go", c.inOldFile)
 			writeExpression(t, "new.go", c.inNewFile)
-			found, err := denseExpressionsSince("HEAD")
+			found, err := findingsSince("HEAD", denseExpression)
 			var got []string
 			for _, e := range found {
-				got = append(got, fmt.Sprintf("%s: %d", e.position.Filename, e.conditions))
+				got = append(got, fmt.Sprintf("%s: %s", e.position.Filename, strings.Fields(e.advice)[3]))
 			}
 			if err != nil || !slices.Equal(got, c.want) {
 				t.Errorf("got %v, %v; want %v", got, err, c.want)
 			}
 		})
+	}
+}
+
+func TestAnIfMayOnlyDeclareOrTestAnError(t *testing.T) {
+	for header, isRefused := range map[string]bool{
+		"ok": false, "x := f(); ok": false, "x, err = f(); err != nil": false,
+		"x = f(); x > 0": true, "err = f(); ok": true, "n++; n > 1": true, "f(); ok": true,
+	} {
+		function, err := parser.ParseExpr("func() { if " + header + " {} }")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if advice, _ := busyHeader(function.(*ast.FuncLit).Body.List[0]); (advice != "") != isRefused {
+			t.Errorf("%s: got %q", header, advice)
+		}
 	}
 }
 

@@ -76,7 +76,8 @@ func junitCasesForUnjudgedProcesses(r Result) (cases []junitCase) {
 func (r Result) lacksOwnConsumer() bool {
 	isEffect := func(line string) bool {
 		owed, _ := manifest.ParseOwed(line) // a run writes only valid lines
-		return owed.Program != ""
+		_, isOfJob := manifest.EffectOfJob(line)
+		return owed.Program != "" || isOfJob
 	}
 	hasOnlyRoutes := len(r.Routes) > 0 && len(r.Operations) == 0
 	return r.BuiltinConsumer || hasOnlyRoutes && !slices.ContainsFunc(r.Routes, func(x Route) bool { return slices.ContainsFunc(x.Owes, isEffect) })

@@ -47,7 +47,8 @@ func (r recoveryChecks) listensAgainAfterCommit() bool {
 	}
 	listen := t.exchanges.First(func(x *history.Exchange) bool {
 		isLate := x.First.Seq > cut.Seq && x.SentAt() > t.orderCommit.At
-		return isLate && x.Role() == p.role && x.SentKind() == label.KindListen && x.Succeeded()
+		isListen := x.SentKind() == label.KindListen && x.Succeeded()
+		return isLate && isListen && x.Role() == p.role
 	})
 	return listen != nil && (r.probes.cameWithNextOrder() || !r.anyAfter(listen.First, p.usesOutboxTable))
 }

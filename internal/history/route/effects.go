@@ -16,6 +16,7 @@ import (
 
 // learnEffects finds what each consumer commits and calls for the outputs.
 func (r *Route) learnEffects(l Lesson) {
+	l, r.hosts = l.withGuests(r), nil
 	r.Effects, r.OldRows = map[faults.Role]manifest.Footprint{}, l.oldVersions()
 	deliveries := map[faults.Role][]footprint.Delivery{}
 	for _, e := range eventsIn(l.Delivered...) {
@@ -29,6 +30,10 @@ func (r *Route) learnEffects(l Lesson) {
 			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the rows that the %s commits for the messages that it takes itself", program))
 			continue
 		}
+		host, isGuest := hostOf(program)
+		if isGuest {
+			r.hosts = append(r.hosts, host)
+		}
 		if slices.ContainsFunc(l.Commits, func(c Commit) bool { return c.Caller == program && c.Program != program }) {
 			r.Doubt = fmt.Sprintf("lets %s call the app, and the app's commits cannot be counted for a consumer with its own database", program)
 		}
@@ -37,7 +42,7 @@ func (r *Route) learnEffects(l Lesson) {
 		if learned := footprint.IgnoreLogs(footprint.Learn(record), record); len(learned) > 0 {
 			r.Effects[program] = learned
 			r.noteLogs(program, learned)
-		} else {
+		} else if !isGuest || len(r.Outputs) == 1 { // a guest's calls and mails are outputs of the route
 			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the work of %s, which showed no effect that can be counted", program))
 		}
 	}

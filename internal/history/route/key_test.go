@@ -58,7 +58,7 @@ func TestAFreshRequestHasANewKeyInItsHeader(t *testing.T) {
 		l := shopLesson(1)
 		r := mustLearn(t, l)
 		r.Request = requestWith("POST /github", `{}`, name+": d1")
-		if got := r.FreshRequest(l).Headers[name]; got != want {
+		if got := r.FreshRequests(l)[0].Headers[name]; got != want {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
 	}
@@ -68,7 +68,7 @@ func TestAFreshRequestRenewsBothOfTwoKeys(t *testing.T) {
 	l := shopLesson(1)
 	r := mustLearn(t, l)
 	r.Request.Headers = map[string]string{"Idempotency-Key": "a1", "X-Idempotency-Key": "b1"}
-	if got := r.FreshRequest(l).Headers; got["Idempotency-Key"] != "{{.Order}}a1" || got["X-Idempotency-Key"] != "{{.Order}}b1" {
+	if got := r.FreshRequests(l)[0].Headers; got["Idempotency-Key"] != "{{.Order}}a1" || got["X-Idempotency-Key"] != "{{.Order}}b1" {
 		t.Errorf("the headers are %v", got)
 	}
 }

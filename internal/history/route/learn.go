@@ -22,6 +22,8 @@ type Activity struct {
 	CallsByProgram map[faults.Role][]footprint.Call
 	// Undone has the inserts that the app has rolled back.
 	Undone []UndoneInsert
+	// TimeOfHosts has the app or the relay if it has got a message, with the times at which its guest could not work.
+	TimeOfHosts map[faults.Role][]footprint.Span
 }
 
 // Lesson is what has followed from a request without a fault, in a service that was at rest. Each table should have ids of its own.
@@ -50,8 +52,8 @@ func Learn(l Lesson, entry manifest.Route) (*Route, error) {
 	for _, e := range lists.Keep(own, func(e event) bool { return e.isSentBy(l.Calls[0]) && e.Destination.takesCalls() }) {
 		d.calls = append(d.calls, e.At)
 	}
-	if len(decides) > 0 && len(d.candidates()) == 0 {
-		return nil, fmt.Errorf("it no longer commits %s, so correct its key decides", decides[0])
+	if err := d.checkStated(); err != nil {
+		return nil, err
 	}
 	events := r.addOutputs(own, l.Commits)
 	rows := d.outboxRowsOf(events, l.Calls[0]) // the candidates depend on all of these
@@ -77,10 +79,8 @@ func Learn(l Lesson, entry manifest.Route) (*Route, error) {
 		r.First = changeOf(slices.MinFunc(firsts, func(a, b write) int { return a.position - b.position }).Change)
 	}
 	r.Outputs = lists.Keep(r.Outputs, func(o Output) bool { return len(o.Due) > 0 })
-	r.Outbox, r.Changes, r.footprint = d.outbox, l.ownChanges(), l.Background.ChangesOf(l.Calls[0], l.Activity)
 	r.stops = d.stops
-	r.firstRowCount = len(lists.Keep(d.writes, func(w write) bool { return changeOf(w.Change) == r.First && !w.isNoise }))
-	r.commitsLate = slices.ContainsFunc(d.writes, func(w write) bool { return w.at > l.Calls[0].AnsweredAt })
+	r.learnRequest(l, d)
 	if r.useStoredIDs(events, rows); isCounted {
 		r.learnMarks(l.Commits)
 	}
@@ -90,6 +90,20 @@ func Learn(l Lesson, entry manifest.Route) (*Route, error) {
 	r.learnNews(events, d.writes)
 	r.learnEffects(l)
 	return r, nil
+}
+
+func (d *decider) checkStated() error {
+	if len(d.stated) > 0 && len(d.candidates()) == 0 {
+		return fmt.Errorf("it no longer commits %s, so correct its key decides", d.stated[0])
+	}
+	return nil
+}
+
+// learnRequest needs [Route.First].
+func (r *Route) learnRequest(l Lesson, d *decider) {
+	r.Outbox, r.Changes, r.footprint = d.outbox, l.ownChanges(), l.Background.ChangesOf(l.Calls[0], l.Activity)
+	r.firstRowCount = len(lists.Keep(d.writes, func(w write) bool { return changeOf(w.Change) == r.First && !w.isNoise }))
+	r.commitsLate = slices.ContainsFunc(d.writes, func(w write) bool { return w.at > l.Calls[0].AnsweredAt })
 }
 
 // ownEvents leaves out what the service sends by itself.

@@ -1,6 +1,7 @@
 package route
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -27,8 +28,14 @@ func (r *Route) oweLost(owed manifest.Owed) {
 	if r.HasLostOutput = true; r.outputOf(owed.Type) == nil {
 		r.Outputs = append(r.Outputs, Output{Destination: owed.Destination(), Type: owed.Type, Due: []Decision{{IsAlways: true}}})
 	}
+	if effect, isOfJob := manifest.EffectOfJob(owed.Type); isOfJob {
+		r.addJobEffect(owed.Type, effect)
+	}
 	if owed.Program == "" {
 		return
+	}
+	if host, isGuest := hostOf(owed.Program); isGuest {
+		r.hosts = lists.AppendNew(r.hosts, host)
 	}
 	if r.Effects[owed.Program] == nil {
 		r.Effects[owed.Program] = manifest.Footprint{}
@@ -38,6 +45,7 @@ func (r *Route) oweLost(owed manifest.Owed) {
 
 func (r *Route) dropWaived() {
 	r.Outputs = lists.Keep(r.Outputs, func(o Output) bool { return !r.entry.IsWaived(o.Type) })
+	maps.DeleteFunc(r.jobEffects, func(name, _ string) bool { return r.entry.IsWaived(name) })
 	for program, effectsByType := range r.Effects {
 		for eventType, effects := range effectsByType {
 			effectsByType[eventType] = lists.Keep(effects, func(e manifest.Effect) bool {
@@ -61,6 +69,12 @@ func (r *Route) Target(t manifest.Target) manifest.Target {
 	for name, d := range t.Destinations {
 		d.Events = map[string][]string{manifest.OperationPlace: r.typesAt(name)}
 		t.Destinations[name] = d
+	}
+	for _, host := range r.hosts {
+		t = manifest.WithGuestIn(t, host)
+	}
+	if len(r.jobEffects) > 0 {
+		t.Handlers = &manifest.Handlers{Names: slices.Sorted(maps.Keys(r.jobEffects)), Effects: r.jobEffects}
 	}
 	manifest.ChangeConsumers(&t.Manifest, func(key string, c *manifest.Consumer) {
 		_, c.EffectsByType = r.Effects[faults.Role(key)].Lines()

@@ -2,14 +2,9 @@ package route
 
 import (
 	"cmp"
-	"maps"
-	"net/url"
 	"slices"
-	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
-	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -37,49 +32,6 @@ func CompareAsOrders(a, b *Route) int {
 	return cmp.Or(lists.TrueFirst(len(a.Outbox) > 0, len(b.Outbox) > 0), len(b.Effects)-len(a.Effects), len(a.typesAt(""))-len(b.typesAt("")))
 }
 
-var uuidPattern = lazyregexp.New(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
-
-// FreshRequest returns the request with a template in place of each text that a unique index allows only once, and of a new reference.
-func (r *Route) FreshRequest(l Lesson) manifest.Request {
-	isOld := map[string]bool{}
-	for _, row := range l.EarlierRows {
-		for _, key := range keysAndReferencesOf(row) {
-			isOld[key] = true
-		}
-	}
-	var pairs []string
-	for _, w := range lists.Keep(writesOf(l), func(w write) bool { return w.Adds() }) {
-		for _, key := range lists.Keep(keysAndReferencesOf(w.Change), func(key string) bool { return !isOld[key] && !isNumber(key) }) {
-			pairs = append(pairs, pairsFor(key)...)
-		}
-	}
-	key := KeyOf(r.Request)
-	if key.Value != "" {
-		pairs = append(pairs, pairsFor(key.Value)...)
-	}
-	fresh := r.Request
-	fresh.Body, fresh.Headers = strings.NewReplacer(pairs...).Replace(fresh.Body), maps.Clone(fresh.Headers)
-	for name, value := range fresh.Headers {
-		// Some services take the id of a trace for a key.
-		if strings.EqualFold(key.Rule, "header:"+name) || footprint.NamesIdempotencyKey(name) || strings.HasSuffix(strings.ToLower(name), "request-id") {
-			fresh.Headers[name] = freshValue(value)
-		}
-	}
-	return fresh
-}
-
-func pairsFor(key string) []string {
-	escaped := url.QueryEscape(key)
-	return []string{`"` + key + `"`, `"` + freshValue(key) + `"`, "=" + escaped, "=" + freshValue(escaped)}
-}
-
-func freshValue(value string) string {
-	if uuidPattern.MatchString(value) {
-		return "{{.UUID}}"
-	}
-	return "{{.Order}}" + value
-}
-
 // Repeat returns the route for a fresh request, if each call of the lesson has had the same outputs, and these name their calls.
 func (r *Route) Repeat(request manifest.Request, l Lesson) (_ *Route, obstacle string) {
 	repeated := *r
@@ -87,6 +39,13 @@ func (r *Route) Repeat(request manifest.Request, l Lesson) (_ *Route, obstacle s
 	a := repeated.Attribute(l.Calls, l.Commits)
 	if slices.ContainsFunc(l.Calls, func(c Call) bool { return !a.IsCommitted(c.Token) || len(a.NotDue(c.Token, true)) > 0 }) {
 		return nil, "a repeat did not commit the same"
+	}
+	if len(r.jobEffects) > 0 {
+		repeated.keepRepeatedJobEffects(l)
+		if len(repeated.Outputs) == 0 {
+			return nil, "the jobs of a repeat did not commit the same"
+		}
+		return &repeated, ""
 	}
 	events := eventsIn(l.Sent...)
 	for i, o := range r.Outputs {

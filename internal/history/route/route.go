@@ -53,6 +53,10 @@ type Route struct {
 	Resend   *Resend
 	IsResent bool
 
+	// jobEffects is the manifest's key handlers.effects. It is empty unless the route is a result of [LearnJobs].
+	jobEffects map[string]string
+	// hosts are the app or the relay, if they take the outputs themselves.
+	hosts []faults.Role
 	// footprint has the changes that the app has committed before its answer.
 	footprint []Change
 	// firstRowCount is how many rows with [Route.First] the request commits.

@@ -145,10 +145,31 @@ func TestOnlyNewUniqueTextsBecomeFresh(t *testing.T) {
 		l, r := shopLesson(1), Route{Request: manifest.Request{Body: c.body, Headers: map[string]string{"Idempotency-Key": "k", "Accept": "k"}}}
 		l.EarlierRows = []outboxrow.Change{rowOf(outboxrow.Insert, "users", "old")}
 		l.Commits[0].Changes[0] = rowOf(outboxrow.Insert, "orders", "1001", "ref", c.ref)
-		fresh := r.FreshRequest(l)
+		fresh := r.FreshRequests(l)[0]
 		wantEqual(t, c.ref, fresh.Body, c.want)
 		wantEqual(t, "key", fresh.Headers["Idempotency-Key"], "{{.Order}}k")
 		wantEqual(t, "other header", fresh.Headers["Accept"], "k")
+	}
+}
+
+func TestLaterProposalsKeepTheShapeOfAValue(t *testing.T) {
+	l := shopLesson(1)
+	l.Commits[0].Changes[0] = rowOf(outboxrow.Insert, "orders", "4711", "ref", "EUR")
+	for _, c := range []struct {
+		request manifest.Request
+		want    []string
+	}{
+		{manifest.Request{HTTP: "PUT /a/EUR", Body: `{"n":4711}`}, []string{
+			`PUT /a/{{.Order}}EUR {"n":4711}`, `PUT /a/{{fresh .Order "EUR"}} {"n":{{fresh .Order "4711"}}}`,
+			`PUT /a/EUR {"n":{{fresh .Order "4711"}}}`, `PUT /a/{{fresh .Order "EUR"}} {"n":4711}`,
+		}},
+		{manifest.Request{HTTP: "POST /a.B/C", Body: "\x0a\x03EUR", Headers: map[string]string{"Content-Type": "application/grpc"}}, []string{"POST /a.B/C \x0a\x03{{fresh .Order \"EUR\"}}"}},
+	} {
+		var got []string
+		for _, fresh := range (&Route{Request: c.request}).FreshRequests(l) {
+			got = append(got, fresh.HTTP+" "+fresh.Body)
+		}
+		wantEqual(t, c.request.HTTP, strings.Join(got, "\n"), strings.Join(c.want, "\n"))
 	}
 }
 

@@ -23,7 +23,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/spec/grpcwire"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/grpccall"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
@@ -192,7 +194,7 @@ func (o *offer) explainUnusable() error {
 	if len(exchanges) == 0 && o.requestCount > 0 {
 		return Error{fmt.Errorf("the service answered no request before its client gave up\n%s", o.app.LogTail())}
 	} else if len(exchanges) == 0 {
-		return Error{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port; only HTTP/1 is recorded, so give a gRPC call as --request 'grpcurl ...'", r.proxy.Port)}
+		return Error{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port", r.proxy.Port)}
 	}
 	if i := slices.IndexFunc(exchanges, hasFailed); i >= 0 {
 		o.endSupply()
@@ -328,6 +330,9 @@ func (o *offer) showEvents() {
 
 func describeExchange(x har.Exchange) string {
 	name := x.Method + " " + service.WithoutTokens(x.URI)
+	if code, isCall := grpcwire.CodeIn(x.Answer.Header); isCall {
+		return name + ": gRPC " + grpccall.CodeName(int(code))
+	}
 	switch x.Status {
 	case 0:
 		return name + ": no answer"

@@ -105,6 +105,18 @@ func (r *Recorder) chooseFirstDestination(attempts []isolate.Attempt, seen *acti
 	r.outcome.noteServer(string(faults.DestinationNamed(name)), string(faults.Broker))
 }
 
+// dropUnusedBroker is for a service that keeps its jobs in the database.
+func (r *Recorder) dropUnusedBroker(attempts []isolate.Attempt, seen *activity) {
+	m := &r.Draft.Manifest
+	isUsed := slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
+	isGiven := r.IsGiven(service.Broker.Key()) || r.IsGiven(service.Topic.Key()) || r.hasBrokerVariables()
+	isNeeded := isGiven || len(m.Destinations) > 0 || manifest.HasOwnConsumer(*m)
+	isSeenUnused := m.Isolate && seen.sentInAll() == 0 && !isUsed
+	if isSeenUnused && !isNeeded {
+		r.SetKind(brokers.None, "The service sent no message, and dialed no broker.")
+	}
+}
+
 // mostUsedReceiver returns "" if no further destination has got a message.
 func (r *Recorder) mostUsedReceiver(seen *activity) (best string) {
 	most := 0

@@ -160,11 +160,9 @@ func (r *Recorder) FailureWithoutRoute() *diagnosis.Failure {
 		return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has an output that can be judged",
 			Fix: "remove the reasons above, or give a request that places an order with --request"}
 	}
-	return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has led to a message, a call or a mail",
-		Fix: "if another process publishes the events, give its command with --relay; " + fixWithoutBroker}
+	return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has led to a message, a call, a mail or a job",
+		Fix: "if another process publishes the events or runs the jobs, give its command with --relay"}
 }
-
-const fixWithoutBroker = "for a job queue that sends no message, give the request that adds a job as the first --request"
 
 // Exchanges returns the requests of [Recorder.Record], with the answers of its last start.
 func (r *Recorder) Exchanges() []har.Exchange { return r.exchanges }
@@ -183,9 +181,7 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Fin
 		r.PresumeSchema()
 	}
 	r.TakePortOfCommand()
-	if !r.Destination().IsAbsent { // the search for an order finds the worker
-		r.AddAllProcesses()
-	}
+	r.AddAllProcesses()
 	r.found, err = r.record(ctx, r.starterOn(s))
 	r.KeepPresumed()
 	r.UntriedRelays = r.untriedRelays
@@ -209,9 +205,6 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Fin
 	if found.WasStopped {
 		return nil, Error{errors.New("the service still lacks a server or a topic after many starts; name them with --broker-kind, --topic or --service")}
 	}
-	if r.Destination().IsAbsent {
-		return nil, r.last.unusable
-	}
 	found.Operations.LeftOut = slices.Concat(found.Sent.LeftOut, r.Plan.LeftOut)
 	r.NoteLeftOut(service.RequestsKey, found.Operations.LeftOut)
 	for _, name := range found.ServicesWithQueues {
@@ -222,6 +215,7 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Fin
 	r.assignRoles(r.last.seen)
 	whyTopics := r.takeTopicsOfRelay(found.Destinations)
 	r.chooseFirstDestination(found.Attempts, r.last.seen)
+	r.dropUnusedBroker(found.Attempts, r.last.seen)
 	r.ApplyEnv()
 	r.ListNotStarted()
 	r.outcome.WhyOutdated = cmp.Or(r.whyOutdated(found.Attempts), whyTopics)
@@ -264,7 +258,7 @@ func (r *Recorder) starterOn(s *session.Session) supply.Starter {
 
 // asRecorded returns the target as the trials of its routes see it, whose schema and states have no built-in consumer.
 func (r *Recorder) asRecorded(t manifest.Target) manifest.Target {
-	if r.HasList() || r.Destination().IsAbsent {
+	if r.HasList() {
 		return t
 	}
 	t.Requests = &manifest.Requests{}

@@ -38,7 +38,8 @@ func (r *Recorder) assignRoles(seen *activity) {
 	})
 	r.reviseProposedRelay(seen.of(manifest.RoleRelay), len(others) > 0 && seen.of(others[0].Key).sentCount > 0)
 	for _, c := range others {
-		r.MoveConsumer(c, seen.of(c.Key).sentCount > 0 || r.IsGivenConsumer(c.Key))
+		mayRunJobs := seen.sentInAll() == 0 && seen.of(c.Key).writeCount > 0
+		r.MoveConsumer(c, seen.of(c.Key).sentCount > 0 || mayRunJobs || r.IsGivenConsumer(c.Key))
 		r.outcome.noteRole(faults.Role(c.Key), faults.Relay) // or a process beside the publisher, which sends alike
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
+	"github.com/outboxtest/outboxtest/internal/spec/grpcwire"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -36,6 +37,9 @@ func withAnswer(r manifest.Request, x har.Exchange) answered {
 	if manifest.ReportsError(x.Answer.Body) {
 		r.Success = manifest.SuccessByStatus
 		return answered{request: r, failure: fmt.Sprint("HTTP ", x.Status, " with an error in its body")}
+	}
+	if grpcwire.IsCall(x.Header) { // its message may report an error
+		return answered{request: r}
 	}
 	var fields map[string]any
 	_ = json.Unmarshal(x.Answer.Body, &fields) // any other body has no fields

@@ -18,9 +18,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
-// repeatCount is about as many orders as a fault-free run places, so that a rate limit or a small stock shows in time.
-const repeatCount = 12
-
 // lesson is what a request has done when it was sent again, alone.
 type lesson struct {
 	*sample
@@ -41,6 +38,9 @@ type lesson struct {
 	// rest is what the service has done before the request, about the earlier ones.
 	rest               route.Activity
 	isInStandingSystem bool
+	// ofJobs is the same lesson about the rows of the request's jobs, or nil. That one has isOfJobs.
+	ofJobs   *lesson
+	isOfJobs bool
 	// isUrgent is [trial.Options.IsUrgent]. mayHaveExpired means that the second copy of a request with a key was turned away.
 	isUrgent, mayHaveExpired bool
 }
@@ -48,7 +48,7 @@ type lesson struct {
 // takeLesson sends the request alone. If that does not work, it tries again with the request's session, and then at its recorded time.
 func (p *playback) takeLesson(ctx context.Context, job lessonJob, s sample) (*lesson, error) {
 	alone, err := p.tryLesson(ctx, job, s)
-	if err != nil || alone.hasWorked() && alone.isSilent() {
+	if err != nil || alone.owesNothing() {
 		return alone, err
 	}
 	session := sessionOf(s.request, s.earlierRequests)
@@ -56,6 +56,7 @@ func (p *playback) takeLesson(ctx context.Context, job lessonJob, s sample) (*le
 	case len(session.earlier) == 0:
 	case alone.hasWorked():
 		alone.request, alone.logins, alone.stateAtRest = session.request, session.earlier, alone.stateAtRest.WithValues(session.values)
+		err = alone.learn()
 	default:
 		s.request = session.request
 		if l, err := p.tryLessonOnce(ctx, job, p.newLesson(s, session.earlier)); err != nil || l.hasWorked() {
@@ -63,7 +64,7 @@ func (p *playback) takeLesson(ctx context.Context, job lessonJob, s sample) (*le
 		}
 	}
 	if alone.hasWorked() || alone.stateAtRest == nil {
-		return alone, nil
+		return alone, err
 	}
 	return p.tryUrgently(ctx, job, alone)
 }
@@ -93,9 +94,11 @@ func (p *playback) tryUrgently(ctx context.Context, job lessonJob, failed *lesso
 	if !failed.rest.HasSentAllOf(l.Activity) {
 		return failed, nil
 	}
-	l.entry, l.likeness, l.Sent, l.Delivered, l.CallsByProgram = manifest.Route{}, "", nil, nil, nil
+	l.entry, l.likeness, l.Sent, l.Delivered, l.CallsByProgram, l.ofJobs = manifest.Route{}, "", nil, nil, nil, nil
 	return l, nil
 }
+
+func (l *lesson) owesNothing() bool { return l.hasWorked() && l.isSilent() && l.ofJobs == nil }
 
 func (l *lesson) hasWorked() bool { return l.whyFailed == "" && !l.hasLostFootprint() }
 
@@ -159,6 +162,15 @@ func (l *lesson) learn() error {
 	r, err := l.routeFor(manifest.Route{})
 	if err == nil {
 		l.entry, l.outbox, l.likeness, l.stops = r.Entry(), r.Outbox, r.Likeness(), r.Stops()
+	}
+	if err != nil || l.isOfJobs {
+		return err
+	}
+	ofJobs := *l
+	ofJobs.isOfJobs, ofJobs.ofJobs, l.ofJobs = true, nil, nil
+	err = ofJobs.learn()
+	if !ofJobs.isSilent() {
+		l.ofJobs = &ofJobs
 	}
 	return err
 }
@@ -233,9 +245,10 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 	before, stopSpacing := o.ReadRows(ctx, l.oldRows), o.SpaceDeliveries(ctx)
 	defer stopSpacing()
 	for n := 1; n <= count; n++ {
-		release := o.HoldDeliveryToApp(ctx)
-		a := o.Place(ctx, scenario.Order{Order: fmt.Sprint("o", n)})
-		if release(); a.Outcome != history.OK {
+		if err := o.AwaitGuests(ctx); err != nil {
+			return seen, err
+		}
+		if a := o.Place(ctx, scenario.Order{Order: fmt.Sprint("o", n)}); a.Outcome != history.OK {
 			failure := cmp.Or(a.TargetError, &trial.TargetError{What: a.Reason})
 			failure.What = strings.ReplaceAll(failure.What, request.Name(), l.Name) // the path may hold a credential
 			return seen, failure
@@ -310,31 +323,22 @@ func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
 	if slices.Equal(entry.Decides, l.entry.Decides) && len(l.stops) == 0 { // they are no correction
 		entry.Decides = nil
 	}
-	r, err := route.Learn(l.Lesson, entry)
+	learn, isOfJobs := route.Learn, l.isOfJobs || slices.ContainsFunc(entry.Owes, isOwedByJob)
+	if isOfJobs {
+		learn = route.LearnJobs
+	}
+	r, err := learn(l.Lesson, entry)
 	if err != nil {
 		return nil, err
 	}
 	r.Owe(entry)
+	if isOfJobs {
+		return r, nil
+	}
 	return r, r.LearnResend(l.Lesson, l.request, entry)
 }
 
-// tryToRepeat sets [trial.Route.Repeated], or says why not.
-func (l *lesson) tryToRepeat(ctx context.Context, job lessonJob) (obstacle string, _ error) {
-	var seen route.Lesson
-	isFirstRefused := false
-	request := l.judged.FreshRequest(l.Lesson)
-	err := job.observe(ctx, l.stateAtRest, l, func(ctx context.Context, o *trial.Observed) (err error) {
-		seen, err = l.send(ctx, o, request, repeatCount)
-		isFirstRefused = len(o.Calls()) < 2
-		return err
-	})
-	if why := describeTargetError(ctx, err); why != "" && l.isInStandingSystem && isFirstRefused { // its login may have expired
-		return l.tryToRepeat(ctx, job.onBoot())
-	} else if why != "" {
-		return why, nil
-	} else if err != nil {
-		return "", err
-	}
-	l.judged.Repeated, obstacle = l.judged.Repeat(request, seen)
-	return obstacle, nil
+func isOwedByJob(line string) bool {
+	_, isOfJob := manifest.EffectOfJob(line)
+	return isOfJob
 }

@@ -40,7 +40,7 @@ func (f *finder) firstLessonJob() lessonJob {
 // missedStep returns a kind of step that the pass has had more often than the lessons explain, or "".
 func (f *finder) missedStep() string {
 	var repeats []route.Repeat
-	for _, l := range lists.Keep(f.lessons, (*lesson).hasWorked) {
+	for _, l := range lists.Keep(f.lessons, func(l *lesson) bool { return l.hasWorked() && !l.isOfJobs }) {
 		repeats = append(repeats, route.Repeat{Of: l.PlayedRequest, Call: l.Calls[0], Activity: l.Activity, MayBeRemembered: l.isInStandingSystem})
 	}
 	return f.background.MissedStep(f.whole, repeats)
@@ -50,11 +50,16 @@ func (f *finder) missedStep() string {
 // The first lesson gets the options of first.
 func (f *finder) takeAll(ctx context.Context, first lessonJob, isWanted func(*sample) bool) error {
 	const lessonsToMeasure, shortestBoot = 2, 2 * time.Second // a further job needs servers too
-	keepLessons := func() { f.lessons = lists.Keep(f.lessonBySample, func(l *lesson) bool { return l != nil }) }
+	keepLessons := func() {
+		f.lessons = nil
+		for _, l := range lists.Keep(f.lessonBySample, isTaken) {
+			f.lessons = append(f.lessons, lists.Keep([]*lesson{l, l.ofJobs}, isTaken)...)
+		}
+	}
 	keepLessons()
 	defer keepLessons()
 	var done atomic.Int32
-	earlierCount := len(f.lessons)
+	earlierCount := len(lists.Keep(f.lessonBySample, isTaken))
 	f.run.ReportProgress("routes", earlierCount, len(f.samples))
 	take := func(ctx context.Context, job sweep.RequestObserver, i int, how lessonJob) (err error) {
 		how.RequestObserver = job
@@ -81,6 +86,8 @@ func (f *finder) takeAll(ctx context.Context, first lessonJob, isWanted func(*sa
 		return take(ctx, job, turns[n], usual)
 	})
 }
+
+func isTaken(l *lesson) bool { return l != nil }
 
 // turns returns the indexes of the samples. A request that stores nothing comes last, because it may leave something in the app's
 // memory, on which another must not come to rely.

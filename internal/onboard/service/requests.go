@@ -114,10 +114,10 @@ const maxRequestsForOrder = 30
 
 func partsOfOrder() []Part { return []Part{Committed, Pending, EventOrder, EventID} }
 
-// NeedsOrder reports whether an order is to be tried before routes: a flag describes one, or there is no message that a route could owe.
+// NeedsOrder reports whether an order is to be tried before routes: a flag describes one.
 func (svc *Service) NeedsOrder() bool {
 	isDescribed := slices.ContainsFunc(partsOfOrder(), func(p Part) bool { return svc.IsGiven(p.Key()) })
-	return !svc.HasTriedOrder && (isDescribed || svc.Destination().IsAbsent)
+	return !svc.HasTriedOrder && isDescribed
 }
 
 // TakeAsTyped makes the first write of a list the order, and what comes before it the setup.

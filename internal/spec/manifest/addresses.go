@@ -1,12 +1,12 @@
 package manifest
 
 import (
+	"crypto/sha1"
 	"hash/crc32"
 	"net/url"
 	"strconv"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
@@ -145,5 +145,9 @@ func Number(token string) string {
 // always gives the same UUID, in lower case with dashes. The result is a version 5 UUID (RFC 9562, section 5.5) in
 // the harness's own namespace.
 func UUID(token string) string {
-	return uuid.NewSHA1(uuid.MustParse("5c1ea760-0b3d-4f52-9d77-21c48e06b3f9"), []byte(token)).String()
+	const version5, rfcVariant = 0x50, 0x80
+	namespace := uuid.MustParse("5c1ea760-0b3d-4f52-9d77-21c48e06b3f9")
+	digest := sha1.Sum(append(namespace[:], token...))
+	digest[6], digest[8] = digest[6]&0x0f|version5, digest[8]&0x3f|rfcVariant
+	return uuid.UUID(digest[:len(namespace)]).String()
 }

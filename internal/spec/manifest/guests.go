@@ -2,8 +2,12 @@ package manifest
 
 import (
 	"cmp"
+	"maps"
 	"reflect"
 	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // This file is about a consumer with the key in, which has no process of its own.
@@ -24,6 +28,25 @@ func ConsumerIn(m Manifest, role string) ConsumerProgram {
 		}
 	}
 	return ConsumerProgram{}
+}
+
+// GuestIn returns the name that a route gives to the consumer in a host, which no manifest has to list.
+func GuestIn(host faults.Role) faults.Role { return faults.ConsumerNamed("in-" + string(host)) }
+
+// PossibleHosts returns the roles whose processes may be consumers too.
+func PossibleHosts(t Target) []faults.Role {
+	t.Consumer, t.Consumers = nil, nil
+	return lists.Keep([]faults.Role{faults.App, faults.Relay}, func(host faults.Role) bool {
+		return whyNoHost(t, ConsumerProgram{Consumer: Consumer{In: string(host)}}) == ""
+	})
+}
+
+// WithGuestIn adds the consumer [GuestIn] to a result of [WithoutOrders].
+func WithGuestIn(t Target, host faults.Role) Target {
+	consumers := map[string]Consumer{"in-" + string(host): {In: string(host), Process: Process{Ready: Ready{Subscribed: true}}}}
+	maps.Copy(consumers, t.Consumers)
+	t.Consumers = consumers
+	return t
 }
 
 // whyNoHost returns "" if the consumer can run in the process that its key in names.

@@ -10,9 +10,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
-// handlersWithDefaults returns the handlers with their names. It returns nil only for a manifest with a broker.
+// handlersWithDefaults returns the handlers with their names. It returns nil only for a manifest with a broker, or with only routes.
 func handlersWithDefaults(m Manifest) *Handlers {
-	if m.Handlers == nil && !brokers.Of(m.Broker.Kind).IsAbsent {
+	if m.Handlers == nil && (!brokers.Of(m.Broker.Kind).IsAbsent || HasOnlyRoutes(m)) {
 		return nil
 	}
 	h := *cmp.Or(m.Handlers, &Handlers{})
@@ -33,7 +33,7 @@ func checkHandlers(t Target, f *problemList) {
 		}
 		return
 	}
-	if h := handlersWithDefaults(t.Manifest); len(h.Effects) > 0 {
+	if h := cmp.Or(handlersWithDefaults(t.Manifest), &Handlers{}); len(h.Effects) > 0 {
 		checkEffectsOfHandlers(*h, f)
 	} else if h.Applied != "" || len(h.Names) > 0 {
 		checkQueryOfHandlers(*h, f)

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
@@ -94,6 +93,22 @@ func (o Owed) String() string {
 	return o.Type + owedThen + string(o.Program) + " " + o.Effect.String()
 }
 
+const owedByJob = "job "
+
+// OwedByJob returns the line for a change that a worker makes for a row of a queue in the database, such as "job insert invoices".
+func OwedByJob(e Effect) string {
+	e.Value, e.Times = "", 1
+	return owedByJob + e.String()
+}
+
+// EffectOfJob reads a result of [OwedByJob].
+func EffectOfJob(line string) (_ Effect, isOfJob bool) {
+	text, hasPrefix := strings.CutPrefix(line, owedByJob)
+	e, err := ParseEffect(text)
+	changesRows := e.Verb != CallOut && e.Verb != Ignore
+	return e, hasPrefix && err == nil && changesRows
+}
+
 // Destination returns the name of the further destination, or "".
 func (o Owed) Destination() string {
 	_, name, _ := strings.Cut(o.Type, OwedTo)
@@ -117,6 +132,7 @@ func (m Manifest) takesRequests() bool { return len(m.App.Place) > 0 || m.Reques
 func WithoutOrders(t Target) Target {
 	t.App.Place, t.App.AbortBy = []Request{{HTTP: "POST /"}}, nil
 	t.Committed, t.Pending, t.Limits.GivesUp, t.Operations, t.State, t.Outbox = queryOfRoutes, "", "", nil, nil, nil
+	t.Handlers = nil
 	standIn := func(own EventRules) EventRules {
 		return EventRules{Order: "topic", ID: "key", Type: "topic", Format: own.Format}
 	}
@@ -142,8 +158,6 @@ func checkRequestSource(t Target, f *problemList) {
 		f.add("requests", "write exactly one of run (your test command), file (a stored recording) and send (a list of requests)")
 	case t.App.Stdio || len(t.App.SQL) > 0:
 		f.add("requests", "the app takes no requests, because it has stdio or sql; leave one of them out")
-	case brokers.Of(t.Broker.Kind).IsAbsent:
-		f.add("requests", "a route owes messages, and this service has no broker; write app.place and handlers instead")
 	case len(r.Run) > 0 && r.Port == 0, r.Port < 0, r.Port > math.MaxUint16:
 		f.add("requests.port", "write the port to which the requests are sent, from 1 to %d", math.MaxUint16)
 	case len(r.Run) == 0 && r.Dir != "":
@@ -200,7 +214,7 @@ func checkNoKeysOfOrders(m Manifest, f *problemList) {
 	}
 	keys := []manifestKeyPresence{
 		{"committed", m.Committed != ""}, {"pending", m.Pending != ""}, {"operations", len(m.Operations) > 0}, {"state", m.State != nil},
-		{"limits.gives-up", m.Limits.GivesUp != ""}, {"event", m.Event != EventRules{Format: m.Event.Format}},
+		{"handlers", m.Handlers != nil}, {"limits.gives-up", m.Limits.GivesUp != ""}, {"event", m.Event != EventRules{Format: m.Event.Format}},
 	}
 	for _, c := range ConsumersOf(m) {
 		keys = append(keys, manifestKeyPresence{c.Key + ".applied", c.Applied != ""}, manifestKeyPresence{c.Key + ".effects", len(c.effectLines()) > 0})
@@ -221,6 +235,7 @@ func checkOwed(t Target, line string) error {
 		return fmt.Errorf("there is no destination %q; %s", name, yamlfile.SuggestName(name, DestinationNames(t.Manifest)))
 	case owed.Program == "":
 		return nil
+	case owed.Program == GuestIn(faults.App), owed.Program == GuestIn(faults.Relay):
 	case !slices.ContainsFunc(StartedConsumers(t.Manifest), func(c ConsumerProgram) bool { return c.Key == string(owed.Program) }):
 		return fmt.Errorf("there is no consumer %q; write consumer or consumers.NAME after the arrow", owed.Program)
 	}

@@ -20,7 +20,7 @@ func TestRequestsAndRoutesAreChecked(t *testing.T) {
 		"requests: {}":                                             "exactly one",
 		"requests: {file: r, port: 1}":                             "",
 		"requests: {file: r, dir: d}":                              "belongs to run",
-		sent + "broker: none":                                      "has no broker",
+		sent + "broker: none":                                      "",
 		sent + "committed: SELECT 1":                               "has only routes",
 		route("decides: [insert orders]"):                          "",
 		route("decides: [orders]"):                                 "is no change",

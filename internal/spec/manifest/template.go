@@ -24,7 +24,7 @@ func expandTemplate(text string, names any, option string) (string, error) {
 	if !strings.Contains(text, "{{") {
 		return text, nil
 	}
-	parsed, err := template.New("").Option(option).Funcs(template.FuncMap{"json": quoteJSON, "urldecode": url.PathUnescape}).Parse(text)
+	parsed, err := template.New("").Option(option).Funcs(template.FuncMap{"json": quoteJSON, "urldecode": url.PathUnescape, "fresh": Fresh}).Parse(text)
 	if err != nil {
 		return "", fmt.Errorf("read the template %s: %s", fieldrule.QuoteTruncated(text), simplifyTemplateError(err))
 	}

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"math/big"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/twmb/avro"
 )
 

@@ -8,8 +8,7 @@ import (
 	"math"
 	"unicode"
 	"unicode/utf8"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // marshal keeps characters such as < as they are, for the rules that match the whole body.

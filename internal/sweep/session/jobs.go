@@ -169,10 +169,10 @@ func (s *Session) EnsureServersFor(ctx context.Context, target targets.Target) e
 		return err
 	}
 	kind := s.brokerKindFor(target)
-	switch hasHandlers := target.Handlers != nil; {
-	case hasHandlers && (!brokers.Of(kind).IsAbsent || IsURL(s.Options.Broker)):
+	switch hasNone := brokers.Of(target.Broker.Kind).IsAbsent; {
+	case hasNone && (!brokers.Of(kind).IsAbsent || IsURL(s.Options.Broker)):
 		return sweep.InputErrorf("%s has no broker, because its manifest says broker: none: leave --broker out", target.Name)
-	case !hasHandlers && brokers.Of(kind).IsAbsent:
+	case !hasNone && brokers.Of(kind).IsAbsent:
 		return sweep.InputErrorf("%s needs a broker: leave --broker out, or write broker: none and the key handlers in its manifest", target.Name)
 	}
 	if given := s.Stacks[0].Broker; IsURL(s.Options.Broker) && given != nil && string(given.Descriptor().Kind) != kind {

@@ -64,6 +64,9 @@ func (r *Reader) countEffectsOfHandlers(ctx context.Context) (rows []effectCount
 	if r.OldRows != nil {
 		commits = footprint.WithoutOldJobs(commits, r.Commits.OrderTable)
 	}
+	if r.isOfRoute() {
+		commits = append([]footprint.Commit{{Changes: r.Commits.Route.Route.OldRows}}, commits...)
+	}
 	c.outcomes = footprint.Count(footprint.Record{Deliveries: calls, Commits: commits, OrderTable: r.Commits.OrderTable, IsOldOrder: r.isNameOfOldOrder}, c.Footprint)
 	for _, name := range r.Handlers.Names {
 		effect, _ := manifest.ParseEffect(r.Handlers.Effects[name]) // the manifest has been checked

@@ -13,7 +13,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/host/logcause"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/internal/trial/grpccall"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -110,7 +109,7 @@ func (e exchange) describeStatus(response Response) string {
 	case manifest.RequestCommand:
 		return fmt.Sprintf("exit status %d", response.Status)
 	case manifest.RequestGRPC:
-		return fmt.Sprintf("gRPC code %d (%s)", response.Status, grpccall.CodeName(response.Status))
+		return describeGRPCCode(response.Status)
 	}
 	return e.describeHTTPStatus(response)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/database/pgbouncer"
@@ -41,6 +42,8 @@ type Group struct {
 	Board *wire.Board
 	// Pooler is nil unless an instance is behind PgBouncer. [Launcher.AddInstancesToGroup] starts it.
 	Pooler *pgbouncer.Pooler
+	// Guests are those of the present trial.
+	Guests atomic.Pointer[history.Guests]
 	// WatchesForks costs a look at all processes for each connection of a consumer.
 	WatchesForks atomic.Bool
 	// BeforeAppCall may hold a function that delays a consumer's call to the app.
@@ -141,7 +144,6 @@ func (l *Launcher) addMissingInstances(g *Group, s scenario.Scenario, countByRol
 				continue
 			}
 			in := &Instance{ID: role.Instance(i), IsPooled: slices.Contains(l.PooledRoles(s), role)}
-			in.hasGuest = manifest.ConsumerIn(l.Target.Manifest, string(role)).Key != ""
 			g.Add(in) // add it now, so that Release can free its container and its port after an error
 			if err := l.connectInstance(in, db, stream, g.logsDir); err != nil {
 				return err

@@ -3,6 +3,7 @@ package target
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"path/filepath"
 
@@ -25,6 +26,10 @@ func (e exchange) sendGRPC(ctx context.Context, call manifest.Call) (Response, e
 		err = &notSentError{notSent.Why, notSent.Fix}
 	}
 	return Response{response.Code, response.Metadata, response.Body}, err
+}
+
+func describeGRPCCode(code int) string {
+	return fmt.Sprintf("gRPC code %d (%s)", code, grpccall.CodeName(code))
 }
 
 func isGRPCLoginCode(code int) bool {

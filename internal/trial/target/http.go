@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/grpcwire"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -24,13 +25,6 @@ func (in *Instance) Download(ctx context.Context, r manifest.Request, maxBytes i
 
 // sendHTTP sends one HTTP request and reads its response, with at most maxBytes of the body.
 func (e exchange) sendHTTP(ctx context.Context, call manifest.Call, maxBytes int64) (Response, error) {
-	// Each request gets a new connection, so net/http never retries a request by itself. Redirects are not
-	// followed, because a 3xx status counts as the app's answer.
-	transport := &http.Transport{
-		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return e.dial(ctx) },
-		DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxBodyBytes,
-	}
-	defer transport.CloseIdleConnections()
 	// Even for a container the host is 127.0.0.1, because services in development mode often reject other names.
 	request, err := http.NewRequestWithContext(ctx, call.Method, "http://"+net.JoinHostPort("127.0.0.1", e.addresses.Port)+call.Path, strings.NewReader(call.Body))
 	if err != nil {
@@ -42,11 +36,18 @@ func (e exchange) sendHTTP(ctx context.Context, call manifest.Call, maxBytes int
 			request.Host = value
 		}
 	}
-	response, err := transport.RoundTrip(request)
+	transport := grpcwire.TransportFor(request, e.dial)
+	transport.MaxResponseHeaderBytes = maxBodyBytes
+	defer transport.CloseIdleConnections()
+	response, err := transport.RoundTrip(request) // it follows no redirect, whose status counts as the app's answer
 	if err != nil {
 		return Response{}, err
 	}
 	defer func() { _ = response.Body.Close() }()
+	if grpcwire.IsCall(request.Header) {
+		answer, err := grpcwire.ReadAnswer(response)
+		return Response{answer.Status, answer.Header, []byte(answer.Header.Get("Grpc-Message"))}, err
+	}
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxBytes))
 	if err != nil {
 		return Response{}, fmt.Errorf("the response broke off: %s", connectionFailureReason(err))
@@ -63,6 +64,9 @@ func redirectTarget(response Response) string {
 }
 
 func (e exchange) describeHTTPStatus(response Response) string {
+	if code, isCall := grpcwire.CodeIn(response.Header); isCall {
+		return describeGRPCCode(int(code))
+	}
 	if target := redirectTarget(response); target != "" {
 		return fmt.Sprintf("HTTP %d, a redirect to %s", response.Status, e.excerpt([]byte(target)))
 	}

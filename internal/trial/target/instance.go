@@ -46,7 +46,6 @@ type Instance struct {
 	// taskWatcher is nil unless the instance is a Kafka Connect worker.
 	taskWatcher  *debezium.TaskWatcher
 	subscription subscription
-	hasGuest     bool
 	besideScript string
 	// hasFinishedFirstStart is true once a process has been ready, or has missed its readiness timeout.
 	hasFinishedFirstStart atomic.Bool

@@ -23,7 +23,7 @@ func (g *Group) ObserveSubscriptions(o wire.Observation) {
 		return
 	}
 	in := g.Get(o.Link.Instance)
-	if in == nil || !in.Runs(faults.Consumer) {
+	if in == nil { // a later trial of the group may have a guest in any process
 		return
 	}
 	s := &in.subscription
@@ -50,5 +50,9 @@ func (in *Instance) HasSubscribed() bool {
 
 // Runs reports whether the instance does the work of the role. An app or a relay may be a consumer too.
 func (in *Instance) Runs(role faults.Role) bool {
-	return in.ID.Is(role) || in.hasGuest && role == faults.Consumer
+	if in.ID.Is(role) || in.group == nil {
+		return in.ID.Is(role)
+	}
+	guests := in.group.Guests.Load()
+	return guests != nil && guests.Runs(in.ID.String(), role)
 }

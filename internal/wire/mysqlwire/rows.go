@@ -3,8 +3,7 @@ package mysqlwire
 import (
 	"encoding/binary"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 const (

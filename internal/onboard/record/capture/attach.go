@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
+	"github.com/outboxtest/outboxtest/internal/spec/grpcwire"
 )
 
 // Worker is a [Service] that can wait for its background work. A recording's client may have waited for that too, so [Play] gives a
@@ -76,7 +77,8 @@ func repeat(ctx context.Context, s *start, x *har.Exchange) {
 	if err != nil {
 		return
 	}
-	if !streamType.MatchString(response.Header.Get("Content-Type")) && x.Status >= http.StatusOK {
+	mayBeStream := grpcwire.IsCall(x.Header) || streamType.MatchString(response.Header.Get("Content-Type"))
+	if !mayBeStream && x.Status >= http.StatusOK {
 		x.Answer.Body, _ = io.ReadAll(io.LimitReader(response.Body, har.MaxAnswerBytes+1)) // a broken body supplies fewer values
 	}
 	_ = response.Body.Close()

@@ -21,6 +21,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
+	"github.com/outboxtest/outboxtest/internal/spec/grpcwire"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
@@ -86,9 +87,12 @@ func (s *start) send(ctx context.Context, x *har.Exchange) (*http.Response, erro
 
 // RoundTrip gives the request to one start after another, until one has outlived it.
 func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
-	sent, err := readRequest(r)
+	sent, stream, err := readRequest(r)
 	if err != nil {
 		return nil, err
+	}
+	if stream != nil {
+		return p.passOn(r, stream)
 	}
 	if local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); ok {
 		p.usedPort.Store(int64(local.Port))
@@ -113,6 +117,20 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
+// passOn serves a gRPC call that is not recorded.
+func (p *Proxy) passOn(r *http.Request, body io.Reader) (*http.Response, error) {
+	s, _, err := p.awaitStart(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	r.URL.Scheme, r.URL.Host, r.Body = "http", "localhost", io.NopCloser(body)
+	response, err := grpcwire.TransportFor(r, s.Dial).RoundTrip(r)
+	if err == nil {
+		grpcwire.MoveStatusToTrailer(response)
+	}
+	return response, err
+}
+
 func (p *Proxy) timeSinceAnswer() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -122,18 +140,26 @@ func (p *Proxy) timeSinceAnswer() time.Duration {
 	return time.Since(p.lastAnswerAt)
 }
 
-func readRequest(r *http.Request) (x har.Exchange, err error) {
+// readRequest returns a stream in place of the body of a gRPC call that is not recorded.
+func readRequest(r *http.Request) (x har.Exchange, stream io.Reader, err error) {
 	x = har.Exchange{Method: r.Method, Host: r.Host, URI: r.URL.RequestURI(), Header: r.Header}
 	if !strings.HasPrefix(x.URI, "/") {
-		return x, errors.New("the request has no path")
+		return x, nil, errors.New("the request has no path")
 	}
-	if r.Body != nil {
+	switch isCall := grpcwire.IsCall(r.Header); {
+	case r.Body == nil:
+	case isCall && grpcwire.IsAboutServer(x.URI):
+		stream = r.Body
+	case isCall:
+		x.Header.Del("Grpc-Timeout") // a trial waits as long as for any other answer
+		x.Body, stream, err = grpcwire.ReadRequest(r.Body)
+	default:
 		x.Body, err = io.ReadAll(io.LimitReader(r.Body, maxRequestBytes+1))
 	}
 	if len(x.Body) > maxRequestBytes {
-		return x, fmt.Errorf("a recording takes no request of more than %d MiB", maxRequestBytes>>20)
+		return x, nil, fmt.Errorf("a recording takes no request of more than %d MiB", maxRequestBytes>>20)
 	}
-	return x, err
+	return x, stream, err
 }
 
 func (p *Proxy) awaitStart(ctx context.Context) (*start, []*har.Renewals, error) {
@@ -150,7 +176,6 @@ func (p *Proxy) awaitStart(ctx context.Context) (*start, []*har.Renewals, error)
 	}
 }
 
-// send uses a new connection, so that net/http never repeats a request by itself.
 func send(ctx context.Context, s Service, x *har.Exchange) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, x.Method, "http://localhost"+x.URI, bytes.NewReader(x.Body))
 	if err != nil {
@@ -158,13 +183,15 @@ func send(ctx context.Context, s Service, x *har.Exchange) (*http.Response, erro
 	}
 	r.Host, r.Header = x.Host, http.Header{"User-Agent": {""}} // otherwise net/http adds its own
 	maps.Copy(r.Header, x.Header)
-	transport := &http.Transport{
-		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return s.Dial(ctx) },
-		DisableKeepAlives: true, DisableCompression: true,
-	}
-	response, err := transport.RoundTrip(r)
+	response, err := grpcwire.TransportFor(r, s.Dial).RoundTrip(r)
 	if err != nil {
 		return nil, err
+	}
+	if grpcwire.IsCall(r.Header) {
+		if err := readAnswerToCall(response, x); err != nil {
+			return nil, err
+		}
+		return response, nil
 	}
 	x.Status, x.Answer.Header = response.StatusCode, response.Header.Clone()
 	if isJSON(response) {
@@ -175,6 +202,20 @@ func send(ctx context.Context, s Service, x *har.Exchange) (*http.Response, erro
 		}{io.MultiReader(bytes.NewReader(x.Answer.Body), response.Body), response.Body}
 	}
 	return response, nil
+}
+
+func readAnswerToCall(response *http.Response, x *har.Exchange) error {
+	answer, err := grpcwire.ReadAnswer(response)
+	if err != nil {
+		return errors.Join(err, response.Body.Close())
+	}
+	x.Status, x.Answer.Header = answer.Status, answer.Header
+	grpcwire.MoveStatusToTrailer(response)
+	response.Body = struct {
+		io.Reader
+		io.Closer
+	}{answer.Body, response.Body}
+	return nil
 }
 
 var (

@@ -32,6 +32,9 @@ func Listen(port int) (*Proxy, error) {
 			http.Error(w, "outboxtest has no answer from the service: "+err.Error(), http.StatusBadGateway)
 		},
 	}}
+	p.server.Protocols = new(http.Protocols)
+	p.server.Protocols.SetHTTP1(true)
+	p.server.Protocols.SetUnencryptedHTTP2(true)
 	p.serve(listeners)
 	return p, nil
 }

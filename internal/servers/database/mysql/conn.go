@@ -17,9 +17,9 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+	"uuid"
 
 	gomysql "github.com/go-sql-driver/mysql"
-	"github.com/google/uuid"
 
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"

@@ -1,0 +1,66 @@
+package route
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+func TestAJobOwesTheRowsOfItsWorker(t *testing.T) {
+	const payload = `{"type":"bill","order":1001}`
+	order, job := rowOf(outboxrow.Insert, "orders", "1001"), rowOf(outboxrow.Insert, "jobs", "2001", "args", payload)
+	work := []Commit{
+		commitOf(20, faults.Relay, rowOf(outboxrow.Insert, "claims", "4001", "job_id", "2001")),
+		commitOf(21, faults.Relay, rowOf(outboxrow.Insert, "invoices", "3001", "order_id", "1001")),
+		commitOf(22, faults.Relay, rowOf(outboxrow.Delete, "claims", "4001"), rowOf(outboxrow.Delete, "jobs", "2001")),
+	}
+	for name, c := range map[string]struct {
+		request []Commit
+		sent    []Message
+		want    string
+	}{
+		"in one transaction":     {[]Commit{commitOf(1, faults.App, order, job)}, nil, "[insert orders] [job insert invoices] [jobs]"},
+		"after the commit":       {[]Commit{commitOf(1, faults.App, order), commitOf(2, faults.App, job)}, nil, "[insert orders] [job insert invoices] [jobs]"},
+		"in memory":              {[]Commit{commitOf(1, faults.App, order)}, nil, "[insert orders] [job insert invoices] []"},
+		"a sender's bookkeeping": {[]Commit{commitOf(1, faults.App, order, job)}, []Message{messageOf(21, payload)}, "[] [] []"},
+	} {
+		work := work
+		if name == "in memory" {
+			work = work[1:2]
+		}
+		l := Lesson{Activity: Activity{Commits: append(c.request, work...), Sent: c.sent}, Calls: []Call{{Token: "o1", AnsweredAt: 10}}}
+		r, err := LearnJobs(withBackground(l), manifest.Route{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(r.Outputs) == 0 {
+			r.Outbox = nil
+		}
+		wantEqual(t, name, fmt.Sprint(r.Entry().Decides, r.Entry().Owes, r.Outbox), c.want)
+	}
+}
+
+func TestAGuestOwesOnlyWhatItsHostHasNotShown(t *testing.T) {
+	for when, want := range map[time.Duration]string{4: "insert invoices", 30: "insert invoices, insert tallies"} {
+		l := shopLesson(1)
+		tally := func(at time.Duration) Commit {
+			return commitOf(at, faults.App, rowOf(outboxrow.Insert, "tallies", fmt.Sprint(5000+at), "order_id", "1001"))
+		}
+		l.Delivered[0].Program, l.Delivered[0].At, l.Commits[1].Program, l.Commits[1].At = faults.App, 10, faults.App, 20
+		l.Commits = append(l.Commits, tally(when))
+		if when < 20 {
+			l.Commits[1], l.Commits[2] = l.Commits[2], l.Commits[1]
+		}
+		l.TimeOfHosts = map[faults.Role][]footprint.Span{faults.App: {{To: 10}}}
+		r := mustLearn(t, l)
+		got := strings.ReplaceAll(strings.Join(r.Entry().Owes[1:], ", "), placed+" -> consumers.in-app ", "")
+		wantEqual(t, fmt.Sprint(when), got, want)
+		wantEqual(t, "host", manifest.ConsumerIn(r.Target(manifest.Target{}).Manifest, manifest.RoleApp).Key, "consumers.in-app")
+	}
+}
