@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/routes"
@@ -162,6 +163,9 @@ func (c *initCommand) takeRoutes(requests manifest.Requests, found sweep.Routes)
 	}
 	c.service.TakeRoutes(requests, routes.Entries(found))
 	for _, r := range found.Judged {
+		if r.Name == route.NameOfBatch {
+			continue
+		}
 		guessedKey := ""
 		if r.KeyKind() == history.GuessedKey {
 			guessedKey = r.Resend.Key.Rule

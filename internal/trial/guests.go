@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -32,7 +33,8 @@ func guestsOf(m manifest.Manifest) (list history.Guests) {
 	return list
 }
 
-// callerOn returns the consumer whose calls the link carries, or "". A live trial has yet to learn which destinations a guest calls.
+// callerOn returns the consumer whose calls the link carries, or "". A live trial has yet to learn which destinations a guest calls,
+// or that there is one.
 func (t *trial) callerOn(link faults.Link) faults.Role {
 	switch {
 	case link.Server.DestinationName() == "":
@@ -40,7 +42,7 @@ func (t *trial) callerOn(link faults.Link) faults.Role {
 	case link.Is(faults.Consumer):
 		return faults.Role(link.Role)
 	case t.live != nil:
-		return t.recorder.Guests.In(link.String()).Program
+		return cmp.Or(t.recorder.Guests.In(link.String()).Program, faults.Role(link.Role))
 	}
 	return t.recorder.Guests.OwnerOf(link.String(), "")
 }

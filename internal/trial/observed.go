@@ -110,7 +110,7 @@ func (o *Observed) messageOf(seen wire.Observation) route.Message {
 func (o *Observed) Activity(ctx context.Context, since time.Duration, withAuthors bool) (route.Activity, error) {
 	commits, err := o.trial.commitLog.RawCommits(ctx, withAuthors)
 	a := route.Activity{Commits: lists.Keep(commits[min(o.forgottenCount, len(commits)):], func(c route.Commit) bool { return c.At >= since }), CallsByProgram: map[faults.Role][]footprint.Call{}}
-	for _, program := range manifest.Programs(o.trial.launcher.Target.Manifest, faults.Consumer) {
+	for _, program := range append(manifest.Programs(o.trial.launcher.Target.Manifest, faults.Consumer), faults.App, faults.Relay) {
 		a.CallsByProgram[program] = slices.DeleteFunc(o.CallsOf(program), func(c footprint.Call) bool { return c.At < since })
 	}
 	o.mu.Lock()

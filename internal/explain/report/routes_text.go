@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -144,7 +145,11 @@ func (r Result) routeRemarks() (texts []string) {
 		if r.OnlyRoute != "" {
 			subject = "the route could not"
 		}
-		texts = append(texts, "left out: batches and overlapping orders, because "+subject+" be repeated with fresh values")
+		runs := "batches and overlapping orders"
+		if slices.ContainsFunc(r.Routes, func(x Route) bool { return x.Name == route.NameOfBatch }) {
+			runs = "overlapping orders"
+		}
+		texts = append(texts, "left out: "+runs+", because "+subject+" be repeated with fresh values")
 	}
 	return texts
 }

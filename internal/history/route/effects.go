@@ -30,8 +30,7 @@ func (r *Route) learnEffects(l Lesson) {
 			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the rows that the %s commits for the messages that it takes itself", program))
 			continue
 		}
-		host, isGuest := hostOf(program)
-		if isGuest {
+		if host, isGuest := hostOf(program); isGuest {
 			r.hosts = append(r.hosts, host)
 		}
 		if slices.ContainsFunc(l.Commits, func(c Commit) bool { return c.Caller == program && c.Program != program }) {
@@ -42,7 +41,7 @@ func (r *Route) learnEffects(l Lesson) {
 		if learned := footprint.IgnoreLogs(footprint.Learn(record), record); len(learned) > 0 {
 			r.Effects[program] = learned
 			r.noteLogs(program, learned)
-		} else if !isGuest || len(r.Outputs) == 1 { // a guest's calls and mails are outputs of the route
+		} else {
 			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the work of %s, which showed no effect that can be counted", program))
 		}
 	}

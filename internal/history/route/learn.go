@@ -18,7 +18,7 @@ import (
 type Activity struct {
 	Commits         []Commit
 	Sent, Delivered []Message
-	// CallsByProgram holds the requests and mails of each consumer.
+	// CallsByProgram holds the requests and mails of each program.
 	CallsByProgram map[faults.Role][]footprint.Call
 	// Undone has the inserts that the app has rolled back.
 	Undone []UndoneInsert
@@ -47,7 +47,8 @@ type Lesson struct {
 func Learn(l Lesson, entry manifest.Route) (*Route, error) {
 	decides := entry.Decides
 	r, d := &Route{LeftOut: slices.Clone(l.leftOut)}, &decider{writes: writesOf(l), stated: decides, isTaken: map[int]bool{}, again: l.Again, retries: l.Retries}
-	own := l.ownEvents(d.writes)
+	r.calledByGuests = l.destinationsOfGuests(entry)
+	own := lists.Keep(l.ownEvents(d.writes), func(e event) bool { return !slices.Contains(r.calledByGuests, e.Destination.Name) })
 	r.noise = takeBackFromNoise(d.writes, l.Background.noise, own)
 	for _, e := range lists.Keep(own, func(e event) bool { return e.isSentBy(l.Calls[0]) && e.Destination.takesCalls() }) {
 		d.calls = append(d.calls, e.At)

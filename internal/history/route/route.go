@@ -23,6 +23,8 @@ type Route struct {
 	// Name is the method and the path without its ids, such as POST /orders/{id}/cancel.
 	Name    string
 	Request manifest.Request
+	// Companions come before the request in the route [NameOfBatch].
+	Companions []manifest.Request
 	// PromisesCommit is false if an error may have the same answer, as with a page that shows a form again.
 	PromisesCommit bool
 	// First is the change without which no output may exist. It is zero if the request commits nothing.
@@ -57,6 +59,8 @@ type Route struct {
 	jobEffects map[string]string
 	// hosts are the app or the relay, if they take the outputs themselves.
 	hosts []faults.Role
+	// calledByGuests names the destinations to which only the guests of those hosts send.
+	calledByGuests []string
 	// footprint has the changes that the app has committed before its answer.
 	footprint []Change
 	// firstRowCount is how many rows with [Route.First] the request commits.
@@ -75,6 +79,9 @@ type Route struct {
 	// touchesRows means that each outbox row of the lesson was marked or deleted.
 	touchesRows bool
 }
+
+// NameOfBatch is that of the route which sends the requests of several others, so that their events wait together.
+const NameOfBatch = "several requests"
 
 // Change is a kind of change to a table, such as insert orders.
 type Change struct{ Kind, Table string }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
@@ -41,7 +42,9 @@ func Entries(found sweep.Routes) map[string]manifest.Route {
 	for _, r := range found.Judged {
 		entry := r.Entry()
 		entry.Decides = nil
-		entries[r.Name] = entry
+		if r.Name != route.NameOfBatch {
+			entries[r.Name] = entry
+		}
 	}
 	return entries
 }

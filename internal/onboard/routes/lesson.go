@@ -25,6 +25,8 @@ type lesson struct {
 	oldRows []route.OldRow
 	// session and logins are those of [trial.Route].
 	session, logins []manifest.Request
+	// companions are [route.Route.Companions].
+	companions []manifest.Request
 	// stateAtRest is the state before the request, once the work of the earlier ones is done.
 	stateAtRest *trial.State
 	whyFailed   string
@@ -233,7 +235,7 @@ func describeTargetError(ctx context.Context, err error) string {
 
 // prepare lets each order send the lesson's session, and then the request.
 func (l *lesson) prepare(o *trial.Observed, request manifest.Request) error {
-	return o.Instances.UsePlace(append(slices.Clip(l.session), request))
+	return o.Instances.UsePlace(slices.Concat(l.session, l.companions, []manifest.Request{request}))
 }
 
 // send returns what follows from so many calls with the request.

@@ -41,7 +41,7 @@ func (l *lesson) tryRetries(ctx context.Context, job lessonJob) error {
 		}
 		break
 	}
-	if err != nil && describeTargetError(ctx, err) == "" { // the trials will show a process that ends
+	if err := errorUnlessOfTarget(ctx, err); err != nil { // the trials will show a process that ends
 		return err
 	}
 	job.log.Debug("retries tried", "route", l.Name, "stops", len(l.stops), "retries", len(l.Retries))

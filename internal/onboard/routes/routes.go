@@ -81,7 +81,7 @@ func (p *OnePass) Routes(ctx context.Context, r *sweep.Run, sc scenario.Scenario
 // learnFrom learns the routes of a pass on the run's jobs.
 func learnFrom(ctx context.Context, pass *playback, r *sweep.Run, sc scenario.Scenario) (sweep.Routes, error) {
 	f := &finder{run: r, playback: pass}
-	if only := cmp.Or(sc.Route, r.Options.Route); only != "" {
+	if only := cmp.Or(sc.Route, r.Options.Route); only != "" && only != route.NameOfBatch {
 		f.samples = lists.Keep(f.samples, func(x *sample) bool { return x.Name == baseName(only) })
 	}
 	f.lessonBySample, f.suspectNames = make([]*lesson, len(f.samples)), f.namesOfSuspects()
@@ -128,6 +128,10 @@ func (f *finder) learnRest(ctx context.Context, r *sweep.Run, sc scenario.Scenar
 	placed, _ := sc.Orders()
 	if needsOrder := sc.Route == "" || len(placed) > 1; needsOrder && manifest.HasOnlyRoutes(r.Target.Manifest) {
 		err = f.findOrder(ctx, sc.Route)
+	}
+	lacksOrder := manifest.HasOnlyRoutes(r.Target.Manifest) && !slices.ContainsFunc(f.found.Judged, func(r *trial.Route) bool { return r.Repeated != nil })
+	if isWanted := sc.Route == "" || sc.Route == route.NameOfBatch; err == nil && lacksOrder && isWanted {
+		err = f.findBatch(ctx)
 	}
 	return f.found, err
 }

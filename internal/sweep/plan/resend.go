@@ -28,7 +28,9 @@ func resendEndings() []string {
 type RouteShape struct {
 	Name       string
 	HasOutputs bool
-	Key        history.KeyKind
+	// IsBatch means that the route only serves to let several events wait.
+	IsBatch bool
+	Key     history.KeyKind
 	// HasCalls means that the request has calls that must not be repeated without a key.
 	HasCalls bool
 	// HasAmount means that the request moves a number, such as a balance.
@@ -42,6 +44,11 @@ type RouteShape struct {
 // RunsOfRoute returns the fault-free runs of a route. A request without a key may create a second order, so only its calls
 // and its amounts are worth a retry.
 func RunsOfRoute(s TargetShape, r RouteShape) (runs []Run) {
+	if r.IsBatch {
+		run := RouteRun(s, r.Name)
+		run.Scenario.Pace = scenario.Batch
+		return []Run{run}
+	}
 	if r.HasOutputs {
 		runs = append(runs, RouteRun(s, r.Name))
 	}

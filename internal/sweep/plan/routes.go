@@ -54,6 +54,9 @@ func routePlan(rec Recording, o Options) RunPlan {
 	if IsResendRun(rec.Run.Name) {
 		return resendPlan(rec, o)
 	}
+	if rec.Run.Scenario.Pace == scenario.Batch {
+		return batchPlan(rec, o)
+	}
 	stepwise := rec
 	stepwise.Run.Name, o.HasSingleOrder, o.OmitsAlikeCells = RunStepwise, true, false
 	run, p := parseForOptions(stepwise, o), RunPlan{Recording: rec}
@@ -76,6 +79,20 @@ func routePlan(rec Recording, o Options) RunPlan {
 		c.MayHaveOwnRepair = isFailedFirstPublish(c) && (testsRelay || c.Fault.At.Link.Is(faults.App))
 		if c.RunName = rec.Run.Name; hasOneOrder(c.Scenario) && !isPlanned[c.String()] {
 			p.Cells, isPlanned[c.String()] = append(p.Cells, c), true
+		}
+	}
+	return p
+}
+
+// batchPlan leaves the faults of the requests to their own routes.
+func batchPlan(rec Recording, o Options) RunPlan {
+	batch := rec
+	batch.Run.Name, o.HasSingleOrder = RunBatch, true
+	run, p := parseForOptions(batch, o), RunPlan{Recording: rec}
+	for _, c := range ForRun(batch, o).Cells {
+		c.RunName = rec.Run.Name
+		if hasOneOrder(c.Scenario) && !run.hitsRequest(c) {
+			p.Cells = append(p.Cells, c)
 		}
 	}
 	return p
