@@ -271,7 +271,8 @@ func Unlisted(r Record, f manifest.Footprint) manifest.Footprint {
 func LearnOfHandlers(r Record, isEffect func(manifest.Effect) bool) manifest.Footprint {
 	learned := keepEffects(withoutNamedLogs(Learn(r)), func(_ string, e manifest.Effect) bool { return isEffect(e) })
 	r.Commits = slices.Clone(r.Commits)
-	GiveToHandlers(r.Commits, r.OrderTable)
+	firstNew := slices.IndexFunc(r.Commits, func(c Commit) bool { return c.At != 0 }) // the others only show the old versions of rows
+	GiveToHandlers(r.Commits[max(0, firstNew):], r.OrderTable)
 	r.Commits = WithoutOldJobs(r.Commits, r.OrderTable)
 	return keepEffects(learned, newTally(r, learned).confirms)
 }

@@ -131,6 +131,11 @@ func (r *Route) effectsOfJobs(l Lesson, isOfMessage map[string]bool, followsRequ
 		record.Deliveries = append(record.Deliveries, footprint.Delivery{Event: got, At: call.SentAt})
 	}
 	learned := footprint.LearnOfHandlers(record, func(e manifest.Effect) bool { return !auditNamePattern.MatchName(e.Table) })
+	for _, c := range lists.Keep(record.Commits, func(c footprint.Commit) bool { return c.IsOwn }) {
+		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return !learned.Names(row.Table) }) {
+			r.LeftOut = lists.AppendNew(r.LeftOut, "what its jobs change in "+row.Table+", which shows no effect that can be counted")
+		}
+	}
 	return learned[manifest.OperationPlace]
 }
 

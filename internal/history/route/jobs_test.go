@@ -46,6 +46,25 @@ func TestAJobOwesTheRowsOfItsWorker(t *testing.T) {
 	}
 }
 
+func TestAJobMayMoveANumberInAnOldRow(t *testing.T) {
+	shelf := func(copies string) outboxrow.Change {
+		row := outboxrow.Change{Summary: outboxrow.Summary{Kind: outboxrow.Update}, Text: "id[integer]:1 copies[integer]:" + copies}
+		return row.In(&outboxrow.Table{Name: "shelf", BareName: "shelf", Key: []string{"id"}})
+	}
+	for before, want := range map[string]string{"8": "[job adjust shelf.copies] 0", "7": "[] 1"} {
+		l := Lesson{Calls: []Call{{Token: "o1", SentAt: 1, AnsweredAt: 10}}, EarlierRows: []outboxrow.Change{shelf(before)}}
+		l.Commits = []Commit{
+			commitOf(2, faults.App, rowOf(outboxrow.Insert, "loans", "1001"), rowOf(outboxrow.Insert, "jobs", "2001")),
+			commitOf(20, faults.Relay, shelf("7"), rowOf(outboxrow.Delete, "jobs", "2001")),
+		}
+		r, err := LearnJobs(withBackground(l), manifest.Route{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantEqual(t, before, fmt.Sprint(r.Entry().Owes, len(r.LeftOut)), want)
+	}
+}
+
 func TestAGuestOwesOnlyWhatItsHostHasNotShown(t *testing.T) {
 	for when, want := range map[time.Duration]string{4: "insert invoices", 30: "insert invoices, insert tallies"} {
 		l := shopLesson(1)
