@@ -16,7 +16,7 @@ import (
 
 // learnEffects finds what each consumer commits and calls for the outputs.
 func (r *Route) learnEffects(l Lesson) {
-	l, r.hosts = l.withGuests(r), nil
+	l = l.withGuests(r)
 	r.Effects, r.OldRows = map[faults.Role]manifest.Footprint{}, l.oldVersions()
 	deliveries := map[faults.Role][]footprint.Delivery{}
 	for _, e := range eventsIn(l.Delivered...) {
@@ -29,9 +29,6 @@ func (r *Route) learnEffects(l Lesson) {
 		if program.Base() != faults.Consumer {
 			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the rows that the %s commits for the messages that it takes itself", program))
 			continue
-		}
-		if host, isGuest := hostOf(program); isGuest {
-			r.hosts = append(r.hosts, host)
 		}
 		if slices.ContainsFunc(l.Commits, func(c Commit) bool { return c.Caller == program && c.Program != program }) {
 			r.Doubt = fmt.Sprintf("lets %s call the app, and the app's commits cannot be counted for a consumer with its own database", program)

@@ -14,15 +14,6 @@ import (
 // This file tells the commits of a consumer inside the app or the relay, a guest, from those of its host. A lesson keeps the guest
 // waiting, so the host shows first what it changes by itself.
 
-func hostOf(program faults.Role) (_ faults.Role, isGuest bool) {
-	for _, host := range []faults.Role{faults.App, faults.Relay} {
-		if program == manifest.GuestIn(host) {
-			return host, true
-		}
-	}
-	return "", false
-}
-
 // destinationsOfGuests returns those whose calls or mails are effects. A trial tells them from the host's own by their destination, so one
 // that gets both stays an output of the route. So does one that the manifest lists as such.
 func (l Lesson) destinationsOfGuests(entry manifest.Route) (names []string) {

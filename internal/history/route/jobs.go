@@ -37,7 +37,11 @@ func LearnJobs(l Lesson, entry manifest.Route) (*Route, error) {
 		return r, nil
 	}
 	last := d.writes[len(d.writes)-1].commit
-	for _, e := range r.effectsOfJobs(l, d.keysOfMessages(), func(i int, _ Commit) bool { return i > last }) {
+	effects := r.effectsOfJobs(l, d.keysOfMessages(), func(commit int) bool { return commit > last })
+	if len(jobs) == 0 && !slices.ContainsFunc(effects, d.isBeyondMark) { // a sender whose mails are turned off still marks its rows
+		return r, nil
+	}
+	for _, e := range effects {
 		name := manifest.OwedByJob(e)
 		o := Output{Type: name, Sender: l.lastWriterOf(e.Table), Due: []Decision{d.decisionAt(due)}}
 		if len(jobs) == 0 {
@@ -50,6 +54,10 @@ func LearnJobs(l Lesson, entry manifest.Route) (*Route, error) {
 		r.addJobEffect(name, e)
 	}
 	return r, nil
+}
+
+func (d *decider) isBeyondMark(e manifest.Effect) bool {
+	return !slices.ContainsFunc(d.writes, func(w write) bool { return w.Adds() && w.Table == e.Table })
 }
 
 func (r *Route) addJobEffect(name string, e manifest.Effect) {
@@ -114,14 +122,14 @@ func (d *decider) keysOfMessages() map[string]bool {
 }
 
 // effectsOfJobs leaves out the transactions about a message's row, which are its sender's bookkeeping.
-func (r *Route) effectsOfJobs(l Lesson, isOfMessage map[string]bool, followsRequest func(int, Commit) bool) (effects []manifest.Effect) {
+func (r *Route) effectsOfJobs(l Lesson, isOfMessage map[string]bool, followsRequest func(commit int) bool) (effects []manifest.Effect) {
 	isAboutMessage := func(row outboxrow.Change) bool {
 		return isOfMessage[row.Identity()] || slices.ContainsFunc(valuesOf(row), func(value string) bool { return isOfMessage[value] })
 	}
 	l = l.withGuests(r) // the result has commits of its own
 	for i, c := range l.Commits {
 		l.Commits[i].Changes = lists.Keep(c.Changes, func(row outboxrow.Change) bool { return !slices.Contains(r.Outbox, row.Table) })
-		if followsRequest(i, c) && c.Program.Base() != faults.Consumer && !slices.ContainsFunc(c.Changes, isAboutMessage) {
+		if followsRequest(i) && c.Program.Base() != faults.Consumer && !slices.ContainsFunc(c.Changes, isAboutMessage) {
 			l.Commits[i].Program = jobWorker
 		}
 	}
@@ -154,7 +162,7 @@ func (l Lesson) lastWriterOf(table string) (program faults.Role) {
 // keepRepeatedJobEffects is for a repeated route. A row may be new only the first time.
 func (r *Route) keepRepeatedJobEffects(l Lesson) {
 	a, isRepeated := r.Attribute(l.Calls, l.Commits), map[string]bool{}
-	for _, e := range r.effectsOfJobs(l, nil, func(i int, _ Commit) bool { return !a.decides(i) }) {
+	for _, e := range r.effectsOfJobs(l, nil, func(commit int) bool { return !a.decides(commit) }) {
 		isRepeated[e.String()] = true
 	}
 	r.jobEffects = maps.Clone(r.jobEffects)

@@ -46,6 +46,18 @@ func TestAJobOwesTheRowsOfItsWorker(t *testing.T) {
 	}
 }
 
+func TestAMarkAloneIsNoWorkOfAJob(t *testing.T) {
+	mark := rowOf(outboxrow.Update, "flips", "1001", "state", "done")
+	for want, work := range map[int][]outboxrow.Change{0: {mark}, 2: {mark, rowOf(outboxrow.Insert, "bills", "3001", "flip_id", "1001")}} {
+		l := Lesson{Calls: []Call{{Token: "o1", AnsweredAt: 10}}}
+		l.Commits = []Commit{commitOf(1, faults.App, rowOf(outboxrow.Insert, "flips", "1001", "state", "new")), commitOf(20, faults.Relay, work...)}
+		r, err := LearnJobs(withBackground(l), manifest.Route{})
+		if err != nil || len(r.Outputs) != want {
+			t.Errorf("got %v and %v, want %d outputs", r.Entry().Owes, err, want)
+		}
+	}
+}
+
 func TestAJobMayMoveANumberInAnOldRow(t *testing.T) {
 	shelf := func(copies string) outboxrow.Change {
 		row := outboxrow.Change{Summary: outboxrow.Summary{Kind: outboxrow.Update}, Text: "id[integer]:1 copies[integer]:" + copies}

@@ -34,9 +34,6 @@ func (r *Route) oweLost(owed manifest.Owed) {
 	if owed.Program == "" {
 		return
 	}
-	if host, isGuest := hostOf(owed.Program); isGuest {
-		r.hosts = lists.AppendNew(r.hosts, host)
-	}
 	if r.Effects[owed.Program] == nil {
 		r.Effects[owed.Program] = manifest.Footprint{}
 	}
@@ -70,8 +67,10 @@ func (r *Route) Target(t manifest.Target) manifest.Target {
 		d.Events = map[string][]string{manifest.OperationPlace: r.typesAt(name)}
 		t.Destinations[name] = d
 	}
-	for _, host := range r.hosts {
-		t = manifest.WithGuestIn(t, host)
+	for _, host := range []faults.Role{faults.App, faults.Relay} {
+		if len(r.Effects[manifest.GuestIn(host)]) > 0 {
+			t = manifest.WithGuestIn(t, host)
+		}
 	}
 	if len(r.jobEffects) > 0 {
 		t.Handlers = &manifest.Handlers{Names: slices.Sorted(maps.Keys(r.jobEffects)), Effects: r.jobEffects}

@@ -57,9 +57,7 @@ type Route struct {
 
 	// jobEffects is the manifest's key handlers.effects. It is empty unless the route is a result of [LearnJobs].
 	jobEffects map[string]string
-	// hosts are the app or the relay, if they take the outputs themselves.
-	hosts []faults.Role
-	// calledByGuests names the destinations to which only the guests of those hosts send.
+	// calledByGuests names the destinations to which only a consumer inside the app or the relay sends.
 	calledByGuests []string
 	// footprint has the changes that the app has committed before its answer.
 	footprint []Change

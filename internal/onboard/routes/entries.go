@@ -54,7 +54,8 @@ func Merge(listed, seen map[string]manifest.Route) (merged map[string]manifest.R
 	merged = maps.Clone(seen)
 	for name, entry := range listed {
 		for _, line := range seen[name].Owes {
-			if len(entry.Owes) > 0 && !slices.Contains(entry.Owes, line) && !entry.IsWaived(line) {
+			isNew := !slices.Contains(entry.Owes, line) && !entry.IsWaived(line)
+			if isNew && len(entry.Owes) > 0 && entry.IsOfJobs() == seen[name].IsOfJobs() {
 				entry.Owes, hasGrown = append(slices.Clip(entry.Owes), line), true
 			}
 		}

@@ -316,6 +316,11 @@ func (l *lesson) doesAllOf(entry manifest.Route) bool {
 	return len(lines) > 0 && !slices.ContainsFunc(lines, func(line string) bool { return !slices.Contains(route.LinesOf(l.entry), line) })
 }
 
+// mayTake is false if the entry is about the other part of a request with jobs and messages.
+func (l *lesson) mayTake(entry manifest.Route) bool {
+	return len(entry.Owes) == 0 || l.isSilent() || l.isOfJobs == entry.IsOfJobs()
+}
+
 func (l *lesson) isLike(other *lesson) bool {
 	return l.likeness == other.likeness && (l.whyFailed == "") == (other.whyFailed == "")
 }
@@ -325,7 +330,7 @@ func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
 	if slices.Equal(entry.Decides, l.entry.Decides) && len(l.stops) == 0 { // they are no correction
 		entry.Decides = nil
 	}
-	learn, isOfJobs := route.Learn, l.isOfJobs || slices.ContainsFunc(entry.Owes, isOwedByJob)
+	learn, isOfJobs := route.Learn, l.isOfJobs || entry.IsOfJobs()
 	if isOfJobs {
 		learn = route.LearnJobs
 	}
@@ -338,9 +343,4 @@ func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
 		return r, nil
 	}
 	return r, r.LearnResend(l.Lesson, l.request, entry)
-}
-
-func isOwedByJob(line string) bool {
-	_, isOfJob := manifest.EffectOfJob(line)
-	return isOfJob
 }

@@ -180,7 +180,9 @@ func namesOfKinds(base string, kinds []*lesson, listed map[string]manifest.Route
 	for _, isSilent := range []bool{false, true} {
 		for i, l := range kinds {
 			if names[i] == "" && l.isSilent() == isSilent {
-				names[i], free = free[0], free[1:]
+				at := slices.IndexFunc(free, func(name string) bool { return l.mayTake(listed[name]) }) // each kind has an unlisted name to spare
+				names[i] = free[at]
+				free = slices.Delete(free, at, at+1)
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -43,6 +44,14 @@ type Route struct {
 
 // IsTurnedOff reports whether the manifest keeps the route from being tested, with an empty list of what it owes.
 func (r Route) IsTurnedOff() bool { return r.Owes != nil && len(r.Owes) == 0 }
+
+// IsOfJobs reports whether the route owes the rows of jobs. It then owes no message.
+func (r Route) IsOfJobs() bool { return slices.ContainsFunc(r.Owes, isOwedByJob) }
+
+func isOwedByJob(line string) bool {
+	_, isOfJob := EffectOfJob(line)
+	return isOfJob
+}
 
 // IsWaived takes a line of [Route.Owes] or [Route.Once].
 func (r Route) IsWaived(line string) bool {
@@ -189,6 +198,9 @@ func checkRoutes(t Target, f *problemList) {
 			if err := checkOwed(t, line); err != nil {
 				f.add(fmt.Sprintf("%s.owes[%d]", key, i), "%v", err)
 			}
+		}
+		if r := t.Routes[name]; r.IsOfJobs() && len(lists.Keep(r.Owes, isOwedByJob)) < len(r.Owes) {
+			f.add(key+".owes", "the rows of jobs and the messages of one request are two routes; list one of them under %q", name+" #2")
 		}
 		checkResend(key, t.Routes[name], f)
 	}
