@@ -163,7 +163,8 @@ func (r *Run) runsOf(route *trial.Route) []plan.Run {
 func shapeOf(r *trial.Route) plan.RouteShape {
 	return plan.RouteShape{
 		Name: r.Name, HasOutputs: len(r.Outputs) > 0 && (r.CanFail() || r.FailsWithoutFault()), Key: r.KeyKind(),
-		IsBatch: len(r.Companions) > 0, HasCalls: r.Resend.HasCalls(), HasAmount: r.Resend.HasAmount(), NeedsRetry: r.NeedsRetry(), MayKeepRolledBack: r.Resend.MayKeepRolledBack(),
+		IsBatch: len(r.Companions) > 0, HasSeveralSubjects: r.HasSeveralSubjects(),
+		HasCalls: r.Resend.HasCalls(), HasAmount: r.Resend.HasAmount(), NeedsRetry: r.NeedsRetry(), MayKeepRolledBack: r.Resend.MayKeepRolledBack(),
 	}
 }
 

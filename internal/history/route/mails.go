@@ -44,6 +44,11 @@ func (o *Output) mayBe(e event) bool {
 	return len(o.envelopes) == 0 || slices.ContainsFunc(o.envelopes, e.envelope().hasSubjectOf)
 }
 
+// HasSeveralSubjects reports whether one destination is owed different mails.
+func (r *Route) HasSeveralSubjects() bool {
+	return slices.ContainsFunc(r.Outputs, func(o Output) bool { return len(o.envelopes) > 1 })
+}
+
 func (v envelope) isLike(known envelope) bool {
 	return v.recipient == known.recipient && v.hasSubjectOf(known)
 }

@@ -55,7 +55,7 @@ func Merge(listed, seen map[string]manifest.Route) (merged map[string]manifest.R
 	for name, entry := range listed {
 		for _, line := range seen[name].Owes {
 			isNew := !slices.Contains(entry.Owes, line) && !entry.IsWaived(line)
-			if isNew && len(entry.Owes) > 0 && entry.IsOfJobs() == seen[name].IsOfJobs() {
+			if isNew && len(entry.Owes) > 0 && manifest.OwesJobs(entry) == manifest.OwesJobs(seen[name]) {
 				entry.Owes, hasGrown = append(slices.Clip(entry.Owes), line), true
 			}
 		}

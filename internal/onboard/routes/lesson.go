@@ -318,7 +318,7 @@ func (l *lesson) doesAllOf(entry manifest.Route) bool {
 
 // mayTake is false if the entry is about the other part of a request with jobs and messages.
 func (l *lesson) mayTake(entry manifest.Route) bool {
-	return len(entry.Owes) == 0 || l.isSilent() || l.isOfJobs == entry.IsOfJobs()
+	return len(entry.Owes) == 0 || l.isSilent() || l.isOfJobs == manifest.OwesJobs(entry)
 }
 
 func (l *lesson) isLike(other *lesson) bool {
@@ -330,7 +330,7 @@ func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
 	if slices.Equal(entry.Decides, l.entry.Decides) && len(l.stops) == 0 { // they are no correction
 		entry.Decides = nil
 	}
-	learn, isOfJobs := route.Learn, l.isOfJobs || entry.IsOfJobs()
+	learn, isOfJobs := route.Learn, l.isOfJobs || manifest.OwesJobs(entry)
 	if isOfJobs {
 		learn = route.LearnJobs
 	}

@@ -45,8 +45,8 @@ type Route struct {
 // IsTurnedOff reports whether the manifest keeps the route from being tested, with an empty list of what it owes.
 func (r Route) IsTurnedOff() bool { return r.Owes != nil && len(r.Owes) == 0 }
 
-// IsOfJobs reports whether the route owes the rows of jobs. It then owes no message.
-func (r Route) IsOfJobs() bool { return slices.ContainsFunc(r.Owes, isOwedByJob) }
+// OwesJobs reports whether the route owes the rows of jobs. It then owes no message.
+func OwesJobs(r Route) bool { return slices.ContainsFunc(r.Owes, isOwedByJob) }
 
 func isOwedByJob(line string) bool {
 	_, isOfJob := EffectOfJob(line)
@@ -199,7 +199,7 @@ func checkRoutes(t Target, f *problemList) {
 				f.add(fmt.Sprintf("%s.owes[%d]", key, i), "%v", err)
 			}
 		}
-		if r := t.Routes[name]; r.IsOfJobs() && len(lists.Keep(r.Owes, isOwedByJob)) < len(r.Owes) {
+		if r := t.Routes[name]; OwesJobs(r) && len(lists.Keep(r.Owes, isOwedByJob)) < len(r.Owes) {
 			f.add(key+".owes", "the rows of jobs and the messages of one request are two routes; list one of them under %q", name+" #2")
 		}
 		checkResend(key, t.Routes[name], f)

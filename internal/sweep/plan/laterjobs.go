@@ -42,13 +42,15 @@ func (l *anchorLocator) firstDeliveryOfEachType() history.Exchanges {
 	}))
 }
 
-// publishesOfLaterJobs is for a sender of calls or mails, which is often a queue of jobs. All mails have one type, so the last counts too.
+// publishesOfLaterJobs is for a sender of calls or mails, which is often a queue of jobs. All mails have one type, so with several
+// subjects the last counts too.
 func (l *anchorLocator) publishesOfLaterJobs() (sites []anchorSite) {
 	all := lists.Keep(l.publishes(), func(e *history.Exchange) bool {
 		return l.run.stepOf(e) == 0 && !e.LabelDependsOnReply && descriptorAt(l.run.traffic, e, l.options.Broker).IsFinal
 	})
 	first := l.firstOfEachType(all)
-	if len(first) > 0 && descriptorAt(l.run.traffic, first[0], l.options.Broker).TakesMail {
+	hasSeveralSubjects := l.options.RouteByName[l.run.Scenario.Route].HasSeveralSubjects
+	if len(first) > 0 && hasSeveralSubjects && descriptorAt(l.run.traffic, first[0], l.options.Broker).TakesMail {
 		first = append(first, all[len(all)-1])
 	}
 	for _, e := range lists.Keep(slices.Compact(first), func(e *history.Exchange) bool { return e != all[0] }) {

@@ -28,6 +28,8 @@ func resendEndings() []string {
 type RouteShape struct {
 	Name       string
 	HasOutputs bool
+	// HasSeveralSubjects means that the request leads to different mails.
+	HasSeveralSubjects bool
 	// IsBatch means that the route only serves to let several events wait.
 	IsBatch bool
 	Key     history.KeyKind
