@@ -9,7 +9,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
 	"github.com/outboxtest/outboxtest/internal/onboard/routes"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/sweep"
@@ -111,6 +110,10 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 	if target, err = s.servers().OnChosenServers(target); err != nil {
 		return nil, err
 	}
+	target, note, err := routes.OfOrder(target)
+	if err != nil {
+		return nil, err
+	}
 	target.Claims = o.claimsFor(target, sc)
 	if err := sweep.CheckScenario(sc, target); err != nil {
 		return nil, err
@@ -124,10 +127,7 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 	}
 	options := o.sweepOptions()
 	options.Secrets = s.servers().SecretsOf(target)
-	if target, options.LearnedKeys, err = watch.Complete(ctx, s.servers(), target); err != nil {
-		return nil, options.Secrets.MaskError(err)
-	}
-	options.Incidents = incidents
+	options.Incidents, options.NoteOnRoutes = incidents, note
 	r, err := s.servers().NewRun(ctx, target, options, time.Now())
 	if err != nil {
 		return nil, err

@@ -70,14 +70,10 @@ func newInitCommand(a *cliApp) *cobra.Command {
 		Short: "Watch a service, write its manifest, and test it",
 		Long: `In the folder of a built service, init proposes its processes, settings and schema
 from the files there, and takes its requests from OpenAPI or an .http file.
-With --record, it takes the requests that you or your tests send instead. It starts
-the service against its own database and broker. Each kind of request that leads to
-an event, a call or a mail becomes a route, and is tested as it was sent.
-
-With --request, it repeats the first request as an order, and watches: which row
-holds an order, which message names it, and which value stays the same in a
-duplicate. Later requests that name the order, such as a payment, become operations,
-and the others become routes.
+With --record, it takes the requests that you or your tests send instead, and with
+--request those that you type. It starts the service against its own database and
+broker. Each kind of request that leads to an event, a call or a mail becomes a
+route, and is tested as it was sent.
 
 It writes what it saw into a manifest, marks what it could not see, and then does
 what outboxtest run --quick does. On Linux the service runs in a network of its own,
@@ -180,12 +176,10 @@ func (c *initCommand) run(cmd *cobra.Command, _ []string) (verdict properties.Ve
 }
 
 func (c *initCommand) startServersAndWatch(ctx context.Context, o harness.Options, path string) (verdict properties.Verdict, err error) {
-	if c.records {
-		if err := c.openRecorder(); err != nil {
-			return "", err
-		}
-		defer c.recorder.Close()
+	if err := c.openRecorder(); err != nil {
+		return "", err
 	}
+	defer c.recorder.Close()
 	likely := targets.Target{Manifest: c.service.Draft.Manifest}
 	likely.Broker.Kind = cmp.Or(likely.Broker.Kind, string(c.service.Folder.Broker))
 	err = c.app.withHarnessSession(ctx, o.For(likely), func(s *harness.Session) (err error) {
@@ -204,13 +198,13 @@ func (c *initCommand) askAfterStart(ctx context.Context, part service.Part) erro
 	return c.ask(ctx, part)
 }
 
-// printStarts says what the service has needed, or else why it does not work. The findings are nil after an error.
-func (c *initCommand) printStarts(found *watch.Findings) {
+// printStarts says what the service has needed, or else why it does not work. The arguments are the results of the recorder.
+func (c *initCommand) printStarts(failed *watch.Findings, err error) {
 	switch {
-	case found != nil && found.Failure != nil:
-		c.attempts.end(found.Failure.What)
+	case failed != nil:
+		c.attempts.end(failed.Failure.What)
 		c.attempts.printAttempts()
-	case found == nil, found.WasStopped, found.Committed.Why == "" && !c.service.HasList():
+	case err != nil:
 		c.attempts.printAttempts()
 	default:
 		c.attempts.end("")
@@ -218,18 +212,6 @@ func (c *initCommand) printStarts(found *watch.Findings) {
 			c.attempts.tell(line.Label, line.Text)
 		}
 	}
-}
-
-// askForMissing asks for each of the parts that the manifest still lacks.
-func (c *initCommand) askForMissing(ctx context.Context, parts ...service.Part) error {
-	for _, part := range parts {
-		if slices.Contains(c.service.Finish(), part.Key()) {
-			if err := c.ask(ctx, part); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 // watchAndTest watches the service and writes the manifest, however far it got. It then runs the quick plan.
@@ -263,8 +245,8 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 		c.linePrinter.printLineToPaste("next", c.serverFlags.nextCommand("run", path, "--quick"))
 		return properties.Pass, nil
 	}
-	// The proof of each further violation may take minutes. That is worth it only for routes, of which each has its own code.
-	o.Quick, o.StopAtFirst = true, target.Requests == nil
+	// The proof of each further violation may take minutes. That is worth it only for several requests, of which each has its own code.
+	o.Quick, o.StopAtFirst = true, len(c.service.List) == 1
 	words := []string{"run", path, "--quick"}
 	if o.StopAtFirst {
 		words = append(words, "--stop-at-first")
@@ -314,8 +296,8 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session, path
 	if err := c.confirmRisks(ctx, c.service.RisksWithoutIsolation()); err != nil {
 		return nil, err
 	}
-	found, err := c.recordAndWatch(ctx, s, path)
-	if c.printStarts(found); err != nil {
+	found, err := c.recordRoutes(ctx, s, path)
+	if err != nil {
 		return nil, err
 	}
 	c.printNotReproduced(s)
@@ -327,28 +309,7 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session, path
 			c.linePrinter.printLabeledLine("database", "%s", merged)
 		}
 	}
-	empty := targets.Manifest{Consumer: c.service.Draft.Manifest.Consumer, Consumers: c.service.Draft.Manifest.Consumers}
-	if c.service.Draft.Manifest.Handlers != nil {
-		empty.Handlers = &targets.Handlers{}
-	}
-	for _, d := range found.Differences(empty) {
-		if !c.service.IsGiven(d.Key) {
-			c.linePrinter.printLineToPaste(string(d.Key), d.Value)
-		}
-	}
-	if c.printOperations(found); found.LeftOut != "" {
-		c.linePrinter.printLabeledLine("left out", "%s", found.LeftOut)
-	}
-	if found.Unchecked != "" {
-		c.linePrinter.printLabeledLine("not checked", "%s", found.Unchecked)
-	}
-	if found.Finding != "" && !c.service.IsGiven(service.EventID.Key()) {
-		c.linePrinter.printLabeledLine("finding", "%s", found.Finding)
-	}
-	if found.Committed.Why == "" { // no order got in, so an answer about events would be of no use
-		return found, nil
-	}
-	return found, c.completeOrders(ctx, s, found)
+	return found, nil
 }
 
 // writeManifest writes the manifest so far. It returns a bad-input error if that manifest cannot be run yet.

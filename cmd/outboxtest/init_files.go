@@ -37,7 +37,7 @@ func (c *initCommand) manifestPath(folder string) (string, error) {
 	case err == nil && info.IsDir():
 		return "", exit.BadInput("--file %s: %s is a folder; give another name", c.manifestFileName, path)
 	case err == nil && !c.overwriteManifest:
-		return "", exit.BadInput("%s already exists: give --force to overwrite it, or --file with another name; --update renews only its events and effects", path)
+		return "", exit.BadInput("%s already exists: give --force to overwrite it, or --file with another name; --update adds the new routes", path)
 	case err == nil && c.former == nil: // an attempt that starts over may have replaced the recording already
 		c.former = readFormerManifest(path)
 	}
@@ -83,9 +83,8 @@ func (c *initCommand) keepLogs(from, to string) {
 
 // writeUnseenManifest writes only what the flags and the folder say.
 func (c *initCommand) writeUnseenManifest(path string) (properties.Verdict, error) {
-	if c.service.Prepare(false); c.service.HasList() {
-		c.service.TakeListUnseen()
-	}
+	c.service.Prepare(false)
+	c.service.TakeListUnseen()
 	if _, err := c.writeManifest(path); err != nil {
 		return "", err
 	}

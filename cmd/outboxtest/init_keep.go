@@ -39,7 +39,7 @@ func readFormerManifest(path string) *formerManifest {
 	if err == nil {
 		keys.Routes = loaded.Routes
 	}
-	isCompletedByHand := err == nil && len(manifest.KeysToLearn(loaded.Manifest)) == 0
+	isCompletedByHand := err == nil && len(manifest.MissingQueries(loaded.Manifest)) == 0
 	if isAsWritten := keys.App != nil && !draft.HasGaps(string(text)); !isAsWritten && !isCompletedByHand {
 		return nil
 	}

@@ -21,14 +21,14 @@ func (c *initCommand) wayOnAfter(found *watch.Findings) wayOn {
 	switch step := found.Failure.Step; {
 	case found.LacksTables, step == diagnosis.Schema:
 		return wayOn{needsDump: true, needsRecording: c.service.HasNoSourceOfRequests()}
-	case found.IsUnpolled:
-		return wayOn{needsRelay: true}
 	case step == diagnosis.Event: // the requests have worked
+		return wayOn{needsRelay: !c.recorder.HasSeenOutput()}
+	case step == diagnosis.Committed:
 	case step == diagnosis.App, step == diagnosis.Build:
 		return wayOn{needsStart: true}
 	case c.mayBeMistyped(found.Refusal):
 		return wayOn{needsOtherPath: true}
-	case found.Committed.Why == "" && slices.Contains([]string{"", manifest.RoleApp}, found.FailedProgram):
+	case slices.Contains([]string{"", manifest.RoleApp}, found.FailedProgram):
 		return wayOn{needsDump: true, needsRecording: true}
 	}
 	return wayOn{}

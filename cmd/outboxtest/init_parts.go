@@ -28,8 +28,8 @@ func initParts() []initPart {
 	return []initPart{
 		{service.Start, "the `COMMAND` that starts the service", "Which command starts the service?", "./service"},
 		// The setup is read first, because a request may use its answers.
-		{service.Setup, "a `REQUEST` that comes before the first order, such as a login, an SQL file, or sql followed by statements; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
-		{service.Request, "the `REQUEST` that places one order: a curl or grpcurl command, or any other command; repeat the flag for each further operation or route, which uses a field of an earlier answer as $NAME", "Which request places one order?",
+		{service.Setup, "a `REQUEST` that comes first, such as a login, an SQL file, or sql followed by statements; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
+		{service.Request, "a `REQUEST` that leads to an event: a curl or grpcurl command, or any other command; repeat the flag for each further one, which uses a field of an earlier answer as $NAME", "Which request leads to an event?",
 			`curl -X POST localhost:8080/orders -d '{"sku":"a","note":"x"}'`},
 		{service.Requests, "take the routes from a `FILE`: the HAR file of a browser or an end-to-end test, an .http file, or an OpenAPI document", "", ""},
 		{service.Order, "like --request, as `TEXT`: POST /orders and a body, or sql followed by statements, or stdio", "", ""},
@@ -42,10 +42,10 @@ func initParts() []initPart {
 		{service.Relay, "the `COMMAND` that starts the relay, the curl command that a scheduler sends, or app if the service publishes the events itself; a period may come first, as in every 5m COMMAND", "Which command starts the process that publishes the events?", "./relay"},
 		{service.Broker, "the `KIND` of destination that the events go to: " + strings.Join(brokers.Kinds(), ", "), "", ""},
 		{service.Topic, "the `NAMES` of the NATS subjects, RabbitMQ exchanges, Kafka topics, SQS queues, Redis keys or HTTP paths", "", ""},
-		{service.Committed, "the `QUERY` for committed orders: it selects the column with the order's name, and the row's own id", "Which query returns the committed orders?", "SELECT ref, id FROM orders"},
+		{service.Committed, "the `QUERY` for committed orders: it selects the column with the order's name, and the row's own id; with --event-order and --event-id, it makes an order of a request that has {{.Order}}", "", ""},
 		{service.Pending, "the `QUERY` that counts the events that are not published yet", "", ""},
-		{service.EventOrder, "the `RULE` that finds the order in an event, such as body:$.order", "Where does an event name its order?", "body:$.order"},
-		{service.EventID, "the `RULE` that finds the id of an event, such as header:Event-Id", "Where does an event have its id?", "header:Event-Id"},
+		{service.EventOrder, "the `RULE` that finds the order in an event, such as body:$.order", "", ""},
+		{service.EventID, "the `RULE` that finds the id of an event, such as header:Event-Id", "", ""},
 	}
 }
 
@@ -60,7 +60,7 @@ func findInitPart(matches func(initPart) bool) (initPart, bool) {
 // setPartsFromFlags gives init what the flags say.
 func (c *initCommand) setPartsFromFlags(cmd *cobra.Command) error {
 	if cmd.Flags().Changed(string(service.Request)) && cmd.Flags().Changed(string(service.Order)) {
-		return exit.BadInput("--request and --order both say how to place an order: leave one of them out")
+		return exit.BadInput("--request and --order both give the requests: leave one of them out")
 	}
 	if cmd.Flags().Changed(string(service.Requests)) && (cmd.Flags().Changed(string(service.Request)) || cmd.Flags().Changed(string(service.Order))) {
 		return exit.BadInput("--requests replaces --request and --order: record all requests in the file, or give each with --request")

@@ -17,13 +17,15 @@ import (
 // propose shows what the folder says about the service, and has it confirmed. It reports whether the service can be watched.
 func (c *initCommand) propose(ctx context.Context) (canStart bool, err error) {
 	lacks := func(part service.Part) bool { return slices.Contains(c.service.Finish(), part.Key()) }
-	proposesStart, proposesRequests := lacks(service.Start), lacks(service.Request) && !c.service.HasGivenDocument() && !c.records
+	proposesStart, proposesRequests := lacks(service.Start), c.service.LacksRequests() && !c.service.HasGivenDocument() && !c.records
 	if err := c.service.CheckComposeFiles(); err != nil {
 		return false, exit.BadInput("%v", err)
 	}
 	lines := append(c.service.Propose(), c.images.proposedServices...)
-	if err := c.askForMissing(ctx, service.Start); err != nil {
-		return false, err
+	if lacks(service.Start) {
+		if err := c.ask(ctx, service.Start); err != nil {
+			return false, err
+		}
 	}
 	if lacks(service.Start) {
 		c.printWhatFolderLacks()
@@ -39,7 +41,7 @@ func (c *initCommand) propose(ctx context.Context) (canStart bool, err error) {
 	switch {
 	case c.terminal != nil && (proposesStart || proposesRequests):
 		isAccepted, err := c.confirmProposal(ctx)
-		return isAccepted || c.records || !lacks(service.Request), err
+		return isAccepted || c.records || !c.service.LacksRequests(), err
 	case proposesRequests && !c.acceptAllProposals && !c.startsNothing:
 		c.linePrinter.printLineToPaste("next", "to accept this: "+c.nextAttempt("--yes"))
 		c.awaitsAcceptance = proposesStart
@@ -60,10 +62,10 @@ func (c *initCommand) confirmProposal(ctx context.Context) (isAccepted bool, err
 			return false, err
 		}
 	}
-	if c.records {
+	if c.records || !c.service.LacksRequests() {
 		return false, nil
 	}
-	return false, c.askForMissing(ctx, service.Request)
+	return false, c.ask(ctx, service.Request)
 }
 
 func (c *initCommand) confirm(ctx context.Context, q dialogue.Question) (isConfirmed bool, err error) {

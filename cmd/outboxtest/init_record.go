@@ -13,7 +13,6 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/dialogue"
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/internal/host/outer"
-	"github.com/outboxtest/outboxtest/internal/onboard/orders"
 	"github.com/outboxtest/outboxtest/internal/onboard/record"
 	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
@@ -66,6 +65,7 @@ func (c *initCommand) checkRecordFlags(cmd *cobra.Command) error {
 // openRecorder takes the port, so that nobody waits for servers and a build only to learn that it is taken.
 func (c *initCommand) openRecorder() (err error) {
 	o := c.recordOptions
+	o.WaitsForOwner = c.records
 	o.AwaitEnter = dialogue.NewTerminal(c.app.stdin, c.app.stderr).AwaitEnter
 	o.ShowOutput = func(line string) { fmt.Fprintln(c.app.stderr, "  "+line) }
 	o.NewPlayer = func(live *trial.Observed, reading sync.Locker) record.Player {
@@ -76,50 +76,36 @@ func (c *initCommand) openRecorder() (err error) {
 	return c.explainRecordError(err)
 }
 
-// recordAndWatch looks for an order only if the user has typed or described one.
-func (c *initCommand) recordAndWatch(ctx context.Context, s *session.Session, path string) (watched *watch.Findings, err error) {
-	search := &orders.Search{Supplier: c.supplier}
-	if c.records {
-		return c.recordRoutes(ctx, s, search, path)
-	}
-	if c.service.ListRequestsWithKey(); !c.service.HasList() {
-		if watched, err = search.Watch(ctx, s); err != nil || !c.service.HasList() {
-			return watched, err
-		}
-	}
-	if c.service.NeedsOrder() {
-		if found, err := search.TryOrder(ctx, s); found != nil || err != nil {
-			return found, err
-		}
-	}
-	if err := c.openRecorder(); err != nil {
-		return nil, err
-	}
-	found, err := c.recordRoutes(ctx, s, search, path)
-	if err == nil && found.Failure != nil && search.ReturnToOrder(watched) {
-		watched.LogsDir = found.LogsDir
-		return watched, nil
-	}
-	return found, err
-}
-
 // recordRoutes returns findings with a failure unless the draft has got routes or an order.
-func (c *initCommand) recordRoutes(ctx context.Context, s *session.Session, search *orders.Search, path string) (*watch.Findings, error) {
+func (c *initCommand) recordRoutes(ctx context.Context, s *session.Session, path string) (*watch.Findings, error) {
 	found, err := c.recorder.Record(ctx, s)
+	c.printStarts(found, err)
 	if found != nil || err != nil {
 		return found, c.explainRecordError(err)
 	}
-	if c.service.NeedsOrder() {
-		if found, err = search.TryRecorded(ctx, s, c.recorder.Sent()); found != nil || err != nil {
-			return found, err
-		}
+	found = c.recorder.LastStart()
+	c.printLeftOut(c.recorder.Outcome().LeftOut)
+	if c.service.TakeGivenOrder(c.recorder.Sent()) {
+		return found, nil
 	}
 	if hasRoutes, err := c.findRoutesOfRecording(ctx, s, path); hasRoutes || err != nil {
-		return c.recorder.LastStart(), err
+		return found, err
 	}
-	found = c.recorder.LastStart()
 	found.Failure, found.LogsDir = c.recorder.FailureWithoutRoute(), "" // later starts have replaced the logs
 	return found, nil
+}
+
+func (c *initCommand) printLeftOut(sentences []string) {
+	const maxShown = 10
+	for _, sentence := range c.service.Plan.Warnings {
+		c.linePrinter.printLabeledLine("warning", "%s", sentence)
+	}
+	for _, sentence := range sentences[:min(len(sentences), maxShown)] {
+		c.linePrinter.printLabeledLine(service.LabelLeftOut, "%s", sentence)
+	}
+	if more := len(sentences) - maxShown; more > 0 {
+		c.linePrinter.printLabeledLine(service.LabelLeftOut, "%s lists %d more, each with its reason.", c.manifestFileName, more)
+	}
 }
 
 func (c *initCommand) explainRecordError(err error) error {

@@ -11,12 +11,9 @@ import (
 
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/routes"
-	"github.com/outboxtest/outboxtest/internal/onboard/service"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/grpcwire"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
@@ -28,10 +25,10 @@ import (
 // recordingSuffix takes the place of the manifest's extension in the name of its stored recording.
 const recordingSuffix = ".requests.json"
 
-// findRoutesOfRecording reports whether the recording has a route that can be judged. The draft then has those routes, and no order.
+// findRoutesOfRecording reports whether the recording has a route that can be judged. The draft then has those routes.
 func (c *initCommand) findRoutesOfRecording(ctx context.Context, s *session.Session, path string) (bool, error) {
 	if !c.records {
-		return c.findRoutes(ctx, s, manifest.Requests{Send: c.recorder.Sent()}, nil, nil)
+		return c.findRecordedRoutes(ctx, s, manifest.Requests{Send: c.recorder.Sent()}, path)
 	}
 	if len(c.recordOptions.Command) > 0 {
 		requests, err := c.requestsOfCommand(filepath.Dir(path))
@@ -60,11 +57,10 @@ func (c *initCommand) findRecordedRoutes(ctx context.Context, s *session.Session
 		}()
 	}
 	recorded := &routes.Recording{Player: c.player, Outcome: c.recorder.Outcome()}
-	if c.service.NeedsOrder() {
-		recorded.WhyOutdated = "the search for an order may have changed the service"
-	}
-	if recorded.WhyOutdated != "" {
+	if recorded.WhyOutdated != "" && c.records { // nobody waits for a list
 		c.linePrinter.printLabeledLine("again", "The requests are played once more, because %s.", recorded.WhyOutdated)
+	}
+	if recorded.WhyOutdated != "" || len(c.service.Draft.Manifest.App.Place) > 0 {
 		recorded = nil
 	}
 	var saveLater func() error
@@ -74,7 +70,7 @@ func (c *initCommand) findRecordedRoutes(ctx context.Context, s *session.Session
 	return c.findRoutes(ctx, s, requests, recorded, saveLater)
 }
 
-// saveDraftWith leaves the draft without the requests, because it may still get an order in their place.
+// saveDraftWith leaves the draft without the requests, because they may turn out to have no route.
 func (c *initCommand) saveDraftWith(requests manifest.Requests, path string) error {
 	c.service.TakeRoutes(requests, nil)
 	defer func() { c.service.Draft.Manifest.Requests = nil }()
@@ -163,9 +159,6 @@ func (c *initCommand) takeRoutes(requests manifest.Requests, found sweep.Routes)
 	}
 	c.service.TakeRoutes(requests, routes.Entries(found))
 	for _, r := range found.Judged {
-		if r.Name == route.NameOfBatch {
-			continue
-		}
 		guessedKey := ""
 		if r.KeyKind() == history.GuessedKey {
 			guessedKey = r.Resend.Key.Rule
@@ -203,52 +196,4 @@ func (c *initCommand) printRoutes(found sweep.Routes) {
 	for _, doubt := range found.Doubts {
 		c.linePrinter.printLabeledLine("no pass", "%s", doubt)
 	}
-}
-
-// findUpdatesOfRoutes adds the new routes and outputs. What a route has lost stays, because that may be a bug.
-func findUpdatesOfRoutes(ctx context.Context, s *session.Session, target manifest.Target) ([]watch.Update, error) {
-	listed := target.Routes
-	target.Routes = nil
-	found, err := routes.Learn(ctx, s, target, false, nil)
-	merged, hasGrown := routes.Merge(listed, routes.Entries(found))
-	if err != nil || !hasGrown {
-		return nil, err
-	}
-	return []watch.Update{{Key: service.RoutesKey, Old: routesAsLists(listed), New: routesAsLists(merged)}}, nil
-}
-
-func routesAsLists(entries map[string]manifest.Route) map[string]map[string]any {
-	all := map[string]map[string]any{}
-	for name, entry := range entries {
-		all[name] = map[string]any{}
-		for key, list := range map[string][]string{"decides": entry.Decides, "owes": entry.Owes, "once": entry.Once, "waives": entry.Waives} {
-			if list != nil {
-				all[name][key] = list
-			}
-		}
-		if entry.Key != "" {
-			all[name]["key"] = entry.Key
-		}
-	}
-	return all
-}
-
-// completeOrders asks for the keys that the orders lack, and tries the requests that are no operations as routes.
-func (c *initCommand) completeOrders(ctx context.Context, s *session.Session, found *watch.Findings) error {
-	err := c.askForMissing(ctx, service.Committed, service.EventOrder, service.EventID)
-	if others := found.Operations.Others; err == nil && len(others) > 0 && len(c.service.Finish()) == 0 {
-		_, err = c.findRoutes(ctx, s, manifest.Requests{Send: others}, nil, nil)
-	}
-	return err
-}
-
-func findUpdates(ctx context.Context, s *session.Session, target manifest.Target) (updates []watch.Update, err error) {
-	if !manifest.HasOnlyRoutes(target.Manifest) {
-		updates, err = watch.FindUpdates(ctx, s, target)
-	}
-	if err != nil || target.Requests == nil {
-		return updates, err
-	}
-	ofRoutes, err := findUpdatesOfRoutes(ctx, s, target)
-	return append(updates, ofRoutes...), err
 }

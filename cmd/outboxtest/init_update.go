@@ -10,14 +10,15 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/onboard/routes"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 )
 
-// update writes the events and the effects that the service has now into its manifest.
+// update adds the new routes and outputs to the manifest. What a route has lost stays, because that may be a bug.
 func (c *initCommand) update(cmd *cobra.Command, path string) error {
 	if part, isGiven := findInitPart(func(p initPart) bool { return cmd.Flags().Changed(string(p.Part)) }); isGiven {
 		return exit.BadInput("--update takes the service from %s: leave out --%s", path, part.Part)
@@ -25,6 +26,9 @@ func (c *initCommand) update(cmd *cobra.Command, path string) error {
 	target, err := c.app.loadManifest(path)
 	if err != nil {
 		return err
+	}
+	if target.Requests == nil && len(manifest.MissingQueries(target.Manifest)) == 0 {
+		return exit.BadInput("--update adds routes, and %s has only orders: edit their keys by hand, and check them with outboxtest doctor", path)
 	}
 	o, err := c.serverFlags.harnessOptions(c.app, cmd)
 	if err != nil {
@@ -40,19 +44,22 @@ func (c *initCommand) update(cmd *cobra.Command, path string) error {
 		if err := s.Build(ctx, target, nil); err != nil {
 			return err
 		}
-		updates, err := findUpdates(ctx, s, target)
+		listed := target.Routes
+		target.Routes = nil
+		found, err := routes.Learn(ctx, s, target, false, nil)
 		if err != nil {
 			return err
 		}
-		return c.writeUpdates(path, updates)
+		merged, hasGrown := routes.Merge(listed, routes.Entries(found))
+		if !hasGrown {
+			c.linePrinter.printLabeledLine("unchanged", "the service has no event and no effect that could be added to %s", path)
+			return nil
+		}
+		return c.writeRoutes(path, routesAsLists(listed), routesAsLists(merged))
 	})
 }
 
-func (c *initCommand) writeUpdates(path string, updates []watch.Update) error {
-	if len(updates) == 0 {
-		c.linePrinter.printLabeledLine("unchanged", "the service has no event and no effect that could be added to %s", path)
-		return nil
-	}
+func (c *initCommand) writeRoutes(path string, listed, merged map[string]map[string]any) error {
 	saved, err := os.ReadFile(path)
 	if err != nil {
 		return exit.BadInput("read the manifest: %v", err)
@@ -63,14 +70,10 @@ func (c *initCommand) writeUpdates(path string, updates []watch.Update) error {
 		return exit.BadInput("%v", err)
 	}
 	storedCount := len(stored)
-	text, areAllSet := string(yamlfile.ToUTF8(saved)), true
-	for _, u := range updates {
-		c.linePrinter.printLineToPaste("was", string(u.Key)+": "+draft.OneLine(u.Old))
-		c.linePrinter.printLineToPaste("now", string(u.Key)+": "+draft.OneLine(u.New))
-		edited, isSet := draft.Set(text, u.Key, withReferences(u.New, &c.app.secrets, stored))
-		text, areAllSet = edited, areAllSet && isSet
-	}
-	if !areAllSet {
+	c.linePrinter.printLineToPaste("was", "routes: "+draft.OneLine(listed))
+	c.linePrinter.printLineToPaste("now", "routes: "+draft.OneLine(merged))
+	text, isSet := draft.Set(string(yamlfile.ToUTF8(saved)), service.RoutesKey, withReferences(merged, &c.app.secrets, stored))
+	if !isSet {
 		return exit.BadInput("%s is unchanged, because init edits no mapping in braces: copy the new values by hand", path)
 	}
 	if len(stored) > storedCount {
@@ -87,4 +90,20 @@ func (c *initCommand) writeUpdates(path string, updates []watch.Update) error {
 	}
 	c.linePrinter.printLabeledLine("wrote", "%s; later runs take these lines for correct, so check them", path)
 	return nil
+}
+
+func routesAsLists(entries map[string]manifest.Route) map[string]map[string]any {
+	all := map[string]map[string]any{}
+	for name, entry := range entries {
+		all[name] = map[string]any{}
+		for key, list := range map[string][]string{"decides": entry.Decides, "owes": entry.Owes, "once": entry.Once, "waives": entry.Waives} {
+			if list != nil {
+				all[name][key] = list
+			}
+		}
+		if entry.Key != "" {
+			all[name]["key"] = entry.Key
+		}
+	}
+	return all
 }

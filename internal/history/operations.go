@@ -34,6 +34,16 @@ type Operation struct {
 	IsQueryProven bool `json:"query_proven,omitempty"`
 	// Rival is the token of the call that runs at the same time, in a race.
 	Rival string `json:"rival,omitempty"`
+	// Ordering is set if the call has two requests about one subject.
+	Ordering Ordering `json:"ordering,omitzero"`
+}
+
+// Ordering has the types of two events, of which one commits before the other.
+type Ordering struct {
+	Earlier string `json:"earlier"`
+	Later   string `json:"later"`
+	// IsNumbered means that the events count the changes of their subject, which shows that their order matters.
+	IsNumbered bool `json:"numbered,omitempty"`
 }
 
 // ChangesOrder reports whether the call is about an order that another call creates.

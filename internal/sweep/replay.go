@@ -192,7 +192,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 	if out.Judgement.Verdict == properties.Pass {
 		out.CatchUp = story.CatchUpOf(out.History)
 	}
-	out.Judgement.Caveat = r.withLearnedKeys(cmp.Or(out.Judgement.Caveat, r.uncheckedEventsWarning()))
+	out.Judgement.Caveat = r.withNoteOnRoutes(cmp.Or(out.Judgement.Caveat, r.uncheckedEventsWarning()))
 	return out, cmp.Or(err, r.Pool.StopAddedJobs())
 }
 

@@ -43,7 +43,7 @@ func (r *Run) Result() report.Result {
 		Jobs: len(r.Pool.Jobs) + r.Pool.peakAddedJobCount, Broker: r.Servers.BrokerVersion,
 	}
 	report.SetDatabase(&out.Environment, r.Servers.Database, r.Servers.DatabaseVersion)
-	out.Caveat = r.withLearnedKeys(cmp.Or(out.Caveat, r.uncheckedEventsWarning()))
+	out.Caveat = r.withNoteOnRoutes(cmp.Or(out.Caveat, r.uncheckedEventsWarning()))
 	if events.maxEvents > 1 && events.fixedEventCount() == 0 && r.routes.lead == nil {
 		out.Events = events.maxEvents
 	}
@@ -93,8 +93,8 @@ func (r *Run) uncheckedEventsWarning() string {
 	return r.Baselines.eventsPerOrder.uncheckedEventsWarning()
 }
 
-func (r *Run) withLearnedKeys(caveat string) string {
-	return strings.TrimSpace(r.Options.LearnedKeys + " " + caveat)
+func (r *Run) withNoteOnRoutes(caveat string) string {
+	return strings.TrimSpace(r.Options.NoteOnRoutes + " " + caveat)
 }
 
 // endReason returns the reason why the run ended before it tried all cells.

@@ -13,6 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -27,12 +28,21 @@ import (
 type Routes struct {
 	// Judged are the routes that owe something, in the order of the requests. At most one of them can be repeated.
 	Judged []*trial.Route
+	// Batch sends the requests of several of them. It may be nil.
+	Batch *trial.Route
 	// Unjudged are those that may owe something, and get no trial.
 	Unjudged []UnjudgedRoute
 	// Silent names the writing routes without an output. Notes say what else is not tested, and Doubts why the run cannot pass.
 	Silent, Notes, Doubts []string
 	// LearnRest is set if only the suspects have been learned, see [Options.TriesSuspectsFirst]. It returns all routes.
 	LearnRest func(context.Context, *Run) (Routes, error)
+}
+
+func (r Routes) withBatch() []*trial.Route {
+	if r.Batch == nil {
+		return r.Judged
+	}
+	return append(slices.Clip(r.Judged), r.Batch)
 }
 
 // RouteSource returns a run's routes, or at least those that the scenario needs.
@@ -94,8 +104,10 @@ func (r *Run) routeOf(s scenario.Scenario) *trial.Route {
 	if s.Route == "" {
 		return r.routes.lead
 	}
-	if i := slices.IndexFunc(r.routes.Judged, func(x *trial.Route) bool { return x.Name == s.Route }); i >= 0 {
-		return r.routes.Judged[i]
+	for _, route := range r.routes.withBatch() {
+		if route.Name == s.Route {
+			return route
+		}
 	}
 	return nil
 }
@@ -140,7 +152,7 @@ func (r *Run) withRouteRuns(ofOrders []plan.Run) (runs []plan.Run) {
 	if len(r.Options.Incidents) > 0 {
 		return runs
 	}
-	for _, route := range r.routes.Judged {
+	for _, route := range r.routes.withBatch() {
 		runs = append(runs, r.runsOf(route)...)
 	}
 	return runs
@@ -162,16 +174,18 @@ func (r *Run) runsOf(route *trial.Route) []plan.Run {
 
 func shapeOf(r *trial.Route) plan.RouteShape {
 	return plan.RouteShape{
-		Name: r.Name, HasOutputs: len(r.Outputs) > 0 && (r.CanFail() || r.FailsWithoutFault()), Key: r.KeyKind(),
-		IsBatch: len(r.Companions) > 0, HasSeveralSubjects: r.HasSeveralSubjects(),
+		Name: r.Name, HasOutputs: len(r.Outputs) > 0 && (r.CanFail() || r.FailsWithoutFault()) || r.HasUndoneOutboxRow, Key: r.KeyKind(),
+		IsBatch: len(r.Companions) > 0, IsNumbered: r.Ordering.IsNumbered, HasSeveralSubjects: r.HasSeveralSubjects(),
 		HasCalls: r.Resend.HasCalls(), HasAmount: r.Resend.HasAmount(), NeedsRetry: r.NeedsRetry(), MayKeepRolledBack: r.Resend.MayKeepRolledBack(),
 	}
 }
 
 func (r *Run) routeShapes() map[string]plan.RouteShape {
 	shapes := map[string]plan.RouteShape{}
-	for _, route := range r.routes.Judged {
-		shapes[route.Name] = shapeOf(route)
+	for _, route := range r.routes.withBatch() {
+		shape := shapeOf(route)
+		shape.ShowsOnlyOrdering = shape.IsBatch && r.hasOrder()
+		shapes[route.Name] = shape
 	}
 	return shapes
 }
@@ -253,7 +267,9 @@ func describeOtherFootprint(j properties.Judgement) string {
 // leaveOut keeps a run from getting cells.
 func (rec *Recorder) leaveOut(run plan.Run, why string) {
 	rec.run.routes.whyLeftOutByRun.Store(run.Name, why)
-	if _, hasOwnLine := plan.RouteOfRun(run.Name); !hasOwnLine {
+	if name, isOfRoute := plan.RouteOfRun(run.Name); name == route.NameOfBatch && isOfRoute {
+		rec.run.notes.add(properties.Note{Text: "The batch of " + name + " is left out: " + why + "."})
+	} else if !isOfRoute {
 		rec.run.notes.add(properties.Note{Text: fmt.Sprintf("The %s run of %s is left out: %s.", run.Name, run.Scenario.Route, why)})
 	}
 }
@@ -292,6 +308,7 @@ func (r *Run) addRoutes(out *report.Result) {
 			out.Why = append(out.Why, route.Name+" is not judged: "+route.WhyUnjudged)
 		}
 	}
+	out.HasBatchOfRoutes = r.routes.Batch != nil && r.whyLeftOut(plan.RunOfRoute(r.routes.Batch.Name)) == ""
 	out.SilentRoutes, out.Why, out.HasNoOrder = r.routes.Silent, append(out.Why, r.routes.Doubts...), !r.hasOrder()
 	if len(r.Options.Incidents) > 0 { // they play only the repeated route, which the path of an event names
 		out.Routes, out.SilentRoutes = nil, nil

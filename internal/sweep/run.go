@@ -34,8 +34,8 @@ import (
 // Options holds the fields of harness.Options that concern one run, with all defaults filled in. See
 // harness.Options for the meaning of each field.
 type Options struct {
-	// LearnedKeys is a note on the keys that a fault-free run has added to the manifest, or "".
-	LearnedKeys                                          string
+	// NoteOnRoutes says which missing keys of the manifest its routes stand for, or "".
+	NoteOnRoutes                                         string
 	Orders, Depth, TrialsPerBoot, ExploreTrials, Replays int
 	Faults                                               []faults.Kind
 	PointFilter, Route, OutputDir, KeepLogsDir           string

@@ -18,7 +18,7 @@ import (
 func TargetShape(t targets.Target, orders int) plan.TargetShape {
 	hasTokens := !manifest.HasOnlyRoutes(t.Manifest)
 	shape := plan.TargetShape{
-		Target: t.Ref, Orders: orders, CanRollBackOrders: canRollBackOrders(t), CanRunTwoApps: t.CanRunTwoApps(), TakesConcurrentOrders: len(t.App.SQL) == 0 && hasTokens,
+		Target: t.Ref, Orders: orders, CanRollBackOrders: canRollBackOrders(t) && hasTokens, CanRunTwoApps: t.CanRunTwoApps(), TakesConcurrentOrders: len(t.App.SQL) == 0 && hasTokens,
 		Relays: t.Relays(0), MaxRelays: t.Relays(MaxExploredRelays), IsPartitioned: t.Limits.Partitioned, CanRepeatCreation: !t.App.NamesOrders() && hasTokens,
 		NumbersEvents:           t.Event.Sequence != "" && t.Limits.Ordering == "",
 		ClaimsOneEventPerChange: slices.Contains(t.Claims, properties.OneEventPerChange), ClaimsEventsInOrder: slices.Contains(t.Claims, properties.EventsInOrder),

@@ -77,10 +77,10 @@ func (t *trial) countChanges() int {
 	return t.recorder.LedgerChangeCount() + len(lists.Keep(t.proxyBoard.FaultStatuses(), wire.Status.Fired))
 }
 
-// writeNotDue tells the rules how far each call of a route has got in the end.
-func (t *trial) writeNotDue(e properties.Event) {
+// describeCallOfRoute tells the rules how far the call has got in the end, and in which order its events are due.
+func (t *trial) describeCallOfRoute(e properties.Event) {
 	if t.route != nil && e.Call != nil && e.Call.Operation != nil {
-		e.Call.Operation.NotDue = t.commitLog.Route.NotDue(e.Call.Order)
+		e.Call.Operation.NotDue, e.Call.Operation.Ordering = t.commitLog.Route.NotDue(e.Call.Order), t.route.Ordering
 	}
 }
 

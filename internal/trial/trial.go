@@ -300,7 +300,7 @@ func (t *trial) finishHistory() []properties.Event {
 	events[0].Trial.Orders = slices.Concat(withOperations(events[0].Trial.Orders, t.commitLog.Operations), t.trafficOrders[:t.placedTrafficCount], t.prober.PlacedOrders)
 	for _, e := range events {
 		t.ledgers.ResolveOrderTokens(e)
-		t.writeNotDue(e)
+		t.describeCallOfRoute(e)
 	}
 	return events
 }

@@ -39,6 +39,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 	out.Clock, out.Hops = mergeClocks(parts), mergeHops(parts)
 	out.Routes, out.SilentRoutes = mergeRoutes(parts), first.SilentRoutes
 	out.HasNoOrder = slices.ContainsFunc(parts, func(p Result) bool { return p.HasNoOrder })
+	out.HasBatchOfRoutes = first.HasBatchOfRoutes
 	out.Notes, out.Crashes = mergeNotes(parts)
 	out.Quick, out.Incidents = mergeQuick(parts), mergeIncidents(parts)
 	out.RunsNotRecorded, out.WhyNotRecorded = mergeUnrecordedRuns(parts)

@@ -36,6 +36,8 @@ type Result struct {
 	SilentRoutes []string `json:"silent_routes,omitempty"`
 	// HasNoOrder means that no route can be repeated, so that batches and overlapping orders were left out.
 	HasNoOrder bool `json:"no_order,omitempty"`
+	// HasBatchOfRoutes means that the events of different routes have waited together.
+	HasBatchOfRoutes bool `json:"batch_of_routes,omitempty"`
 	// Operations lists the operations of the target, beginning with place. The results of older releases lack it.
 	Operations []Operation `json:"operations,omitempty"`
 	// Clock is nil in the results of older releases.

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -146,7 +145,7 @@ func (r Result) routeRemarks() (texts []string) {
 			subject = "the route could not"
 		}
 		runs := "batches and overlapping orders"
-		if slices.ContainsFunc(r.Routes, func(x Route) bool { return x.Name == route.NameOfBatch }) {
+		if r.HasBatchOfRoutes {
 			runs = "overlapping orders"
 		}
 		texts = append(texts, "left out: "+runs+", because "+subject+" be repeated with fresh values")

@@ -21,17 +21,17 @@ import (
 // FreshRequests returns the likeliest first: all unique values with a prefix, all in their old shape, and then each alone, because a
 // unique index may also cover a value such as a currency.
 func (r *Route) FreshRequests(l Lesson) (requests []manifest.Request) {
-	const maxSingles, mark = 3, "{{.Sent}}"
+	const maxSingles = 3
 	add := func(renew func(string) string, values ...string) {
 		fresh := withFreshValues(r.Request, values, renew)
-		isKnown := func(known manifest.Request) bool { return known.HTTP == fresh.HTTP && known.Body == fresh.Body }
+		isKnown := func(known manifest.Request) bool { return textOf(known) == textOf(fresh) }
 		if !slices.ContainsFunc(requests, isKnown) {
 			requests = append(requests, fresh)
 		}
 	}
+	withFreshKey := textOf(withFreshValues(r.Request, nil, withPrefix))
 	values := lists.Keep(uniqueValuesOf(l), func(value string) bool {
-		fresh := withFreshValues(r.Request, []string{value}, func(v string) string { return map[bool]string{true: mark}[v == value] })
-		return strings.Contains(fresh.HTTP+fresh.Body, mark)
+		return textOf(withFreshValues(r.Request, []string{value}, withPrefix)) != withFreshKey
 	})
 	if !isGRPC(r.Request) { // its message holds the length of each text
 		add(withPrefix, lists.Keep(values, func(value string) bool { return !isNumber(value) })...)
@@ -58,6 +58,8 @@ func uniqueValuesOf(l Lesson) (values []string) {
 	return values
 }
 
+func textOf(r manifest.Request) string { return r.HTTP + r.Body + strings.Join(r.Run, " ") }
+
 func isGRPC(r manifest.Request) bool {
 	return grpcwire.IsCall(http.Header{"Content-Type": {r.Headers["Content-Type"]}})
 }
@@ -77,6 +79,12 @@ func withFreshValues(r manifest.Request, values []string, renew func(string) str
 		}
 	}
 	r.HTTP, r.Body, r.Headers = strings.Join(segments, "/"), strings.NewReplacer(inBody...).Replace(r.Body), maps.Clone(r.Headers)
+	r.Run = slices.Clone(r.Run)
+	for i, word := range r.Run {
+		if slices.Contains(values, word) {
+			r.Run[i] = renew(word)
+		}
+	}
 	for name, value := range r.Headers {
 		// Some services take the id of a trace for a key.
 		if strings.EqualFold(key.Rule, "header:"+name) || footprint.NamesIdempotencyKey(name) || strings.HasSuffix(strings.ToLower(name), "request-id") {
@@ -109,16 +117,15 @@ func replacementsOf(value, fresh string, isProtobuf bool) []string {
 
 var uuidPattern = lazyregexp.New(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
 
-func withPrefix(value string) string {
-	if uuidPattern.MatchString(value) {
-		return "{{.UUID}}"
-	}
-	return "{{.Order}}" + value
-}
+func withPrefix(value string) string { return unlessUUID(value, "{{.Order}}"+value) }
 
 func withSameShape(value string) string {
+	return unlessUUID(value, fmt.Sprintf("{{fresh .Order %q}}", value))
+}
+
+func unlessUUID(value, fresh string) string {
 	if uuidPattern.MatchString(value) {
 		return "{{.UUID}}"
 	}
-	return fmt.Sprintf("{{fresh .Order %q}}", value)
+	return fresh
 }

@@ -15,7 +15,7 @@ import (
 
 // LearnJobs is [Learn] for the rows that the request's jobs owe. The route has no outputs if there are none.
 func LearnJobs(l Lesson, entry manifest.Route) (*Route, error) {
-	ofMessages, d := &Route{}, &decider{writes: writesOf(l), stated: entry.Decides, isTaken: map[int]bool{}}
+	ofMessages, d := &Route{}, &decider{writes: writesOf(l), stated: entry.Decides, isTaken: map[int]bool{}, again: l.Again, retries: l.Retries}
 	d.writes = beforeFirstClaim(d.writes)
 	d.outboxRowsOf(ofMessages.addOutputs(l.ownEvents(d.writes), l.Commits), l.Calls[0])
 	jobs := lists.Keep(d.writes, func(w write) bool { return l.isJob(w) && !d.isTaken[w.position] })
@@ -40,6 +40,9 @@ func LearnJobs(l Lesson, entry manifest.Route) (*Route, error) {
 	effects := r.effectsOfJobs(l, d.keysOfMessages(), func(commit int) bool { return commit > last })
 	if len(jobs) == 0 && !slices.ContainsFunc(effects, d.isBeyondMark) { // a sender whose mails are turned off still marks its rows
 		return r, nil
+	}
+	if len(effects) > 0 {
+		r.stops = d.stops
 	}
 	for _, e := range effects {
 		name := manifest.OwedByJob(e)

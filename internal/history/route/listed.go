@@ -61,7 +61,9 @@ func (r *Route) dropWaived() {
 // Target returns a target whose order is the route's request, so that a trial treats it like any other.
 func (r *Route) Target(t manifest.Target) manifest.Target {
 	t = manifest.WithoutOrders(t)
-	t.App.Place = append(slices.Clip(r.Companions), r.Request)
+	if !manifest.HasPipedApp(t.Manifest) {
+		t.App.Place = append(slices.Clip(r.Companions), r.Request)
+	}
 	t.Operations = map[string]manifest.Operation{manifest.OperationPlace: {Events: r.typesAt("")}}
 	for name, d := range t.Destinations {
 		d.Events = map[string][]string{manifest.OperationPlace: r.typesAt(name)}

@@ -2,6 +2,7 @@ package route
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
@@ -53,4 +54,23 @@ func (r *Route) countPending(commits []Commit) (count int64) {
 		}
 	}
 	return count
+}
+
+// EndsRowOtherwise reports whether a request without an output has added a row to this route's outbox, and a worker has left that row
+// in another state than this route's.
+func (r *Route) EndsRowOtherwise(silent Lesson) bool {
+	isTouched := false
+	for _, row := range r.followOutboxRows(silent.Commits) {
+		isTouched = isTouched || len(row.marks) > 0
+	}
+	return r.CountsPending && isTouched && r.countPending(silent.Commits) > 0
+}
+
+// UndoneOutboxOf returns those tables of this route's outbox in which another request has rolled back an insert.
+func (r *Route) UndoneOutboxOf(other Lesson) []string {
+	undone := other.tablesUndoneBy(other.Calls[0])
+	return lists.Keep(r.Outbox, func(table string) bool {
+		isKept := slices.ContainsFunc(other.rowsOf(other.Calls[0]), func(row outboxrow.Change) bool { return row.Table == table })
+		return !isKept && slices.ContainsFunc(undone, func(word string) bool { return strings.EqualFold(word, table) })
+	})
 }

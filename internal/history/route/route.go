@@ -23,8 +23,9 @@ type Route struct {
 	// Name is the method and the path without its ids, such as POST /orders/{id}/cancel.
 	Name    string
 	Request manifest.Request
-	// Companions come before the request in the route [NameOfBatch].
+	// Companions come before the request in the route [NameOfBatch]. Ordering is zero unless they are about one subject.
 	Companions []manifest.Request
+	Ordering   history.Ordering
 	// PromisesCommit is false if an error may have the same answer, as with a page that shows a form again.
 	PromisesCommit bool
 	// First is the change without which no output may exist. It is zero if the request commits nothing.
@@ -47,6 +48,8 @@ type Route struct {
 	HasLostOutput bool
 	// HasGhost means that the request announces a row that it has rolled back, without any fault.
 	HasGhost bool
+	// HasUndoneOutboxRow means that the request rolls back its row in another route's outbox, and has no output.
+	HasUndoneOutboxRow bool
 	// IsRepeated means that each call has fresh values, and that [Output.Name] tells their outputs apart.
 	IsRepeated bool
 	// OldRows has each updated row as it was before the request. The log has only the new version.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
@@ -119,7 +119,7 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 		ok(diagnosis.Build, fmt.Sprintf("%d of %d commands succeeded", n, n))
 	}
 	var err error
-	if x.target, o.LearnedKeys, err = watch.Complete(ctx, s, x.target); err != nil {
+	if x.target, o.NoteOnRoutes, err = routes.OfOrder(x.target); err != nil {
 		return x.endIfTargetError(err)
 	}
 	costOfSchemas := startCounting()
@@ -133,11 +133,10 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	if ok(diagnosis.Schema, describeSchema(x.target)); manifest.HasOnlyRoutes(x.target.Manifest) {
 		return x.examineRoutes(ctx, s, r)
 	}
-	return x.examineOrders(ctx, s, r)
+	return x.examineOrders(ctx, r)
 }
 
-func (x *examiner) examineOrders(ctx context.Context, s *session.Session, r *sweep.Run) error {
-
+func (x *examiner) examineOrders(ctx context.Context, r *sweep.Run) error {
 	dry, err := DryRun(ctx, r, x.addSteps)
 	// The app's own timeouts may have expired while the machine was briefly busy. So if the app refused the order,
 	// try once more.
@@ -161,9 +160,6 @@ func (x *examiner) examineOrders(ctx context.Context, s *session.Session, r *swe
 			return err
 		}
 		return x.measureFaultFreeRuns(ctx, r)
-	}
-	if err := x.suggestWatchedKeys(ctx, s, dry.Wrong()); err != nil {
-		return err
 	}
 	if x.addFinalSteps(dry.Steps...); x.examination.Wrong() != nil && x.examination.Wrong().Outbox {
 		return x.confirmViolation(ctx, r)

@@ -28,8 +28,6 @@ type Draft struct {
 	Notes map[Key][]string
 	// Missing holds the keys that could not be seen, each with what the user can do about it.
 	Missing map[Key]string
-	// ProposedAlarm is written as a comment, because only the team knows which alarm it has.
-	ProposedAlarm string
 }
 
 // Note replaces the notes of a key.
@@ -51,9 +49,6 @@ func (d *Draft) Render(fileName string) []byte {
 	}
 	for _, entry := range r.entries("", reflect.ValueOf(withComposeKeys(d.Manifest))) {
 		lines = append(append(lines, ""), entry...)
-	}
-	if d.ProposedAlarm != "" {
-		lines = append(lines, "", "# This alarm fires for an old row that is not marked as sent. Put it in, or your own, and run: outboxtest incidents "+quote(fileName)+" --only alarm", "# "+d.ProposedAlarm)
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.unwritten)) {
 		lines = append(append(lines, ""), comments(string(key)+gapMark+r.unwritten[key])...)

@@ -3,6 +3,7 @@ package record
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,8 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
-// activity counts what the processes do in one start of a recording. Unlike [watch.traffic] it counts without a limit.
-// It is safe for concurrent use.
+// activity counts what the processes do in one start of a recording. It is safe for concurrent use.
 type activity struct {
 	// arePortsKnown is true once the processes have started.
 	arePortsKnown atomic.Bool
@@ -153,4 +153,11 @@ func (a *activity) sharesPort(program string) bool {
 		}
 	}
 	return false
+}
+
+// hasWorker reports whether a process has looked for work, in the database or at a broker.
+func (a *activity) hasWorker() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.ContainsFunc(slices.Collect(maps.Values(a.byProgram)), func(p programActivity) bool { return p.polls || p.hasSubscribed })
 }

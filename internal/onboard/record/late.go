@@ -41,7 +41,7 @@ func (o *offer) supplyWhileWaiting(ctx context.Context, a isolate.Attempt) {
 		r.last.whyRestart = why
 		return
 	}
-	if o.Live.AddServers(ctx, r.asRecorded(next)) != nil { // the next start reports a server that does not work
+	if o.Live.AddServers(ctx, next) != nil { // the next start reports a server that does not work
 		r.last.whyRestart = why
 		return
 	}

@@ -17,13 +17,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
-	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/record/capture"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/grpcwire"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/grpccall"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -36,7 +37,7 @@ type offer struct {
 	seen     *activity
 	app      *target.Instance
 	end      context.CancelCauseFunc
-	player   Player // nil for a list
+	player   Player // nil unless this start may serve as the pass
 	// appStarted is closed when the app is ready, and its port is known.
 	appStarted chan struct{}
 	// isOpen is true once the service may have got a request. restarted has the exits after which a process has started again.
@@ -64,7 +65,7 @@ const maxShownRequests = 100
 func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 	ctx, end := context.WithCancelCause(ctx)
 	o := &offer{Watcher: w, recorder: r, seen: r.last.seen, app: w.Live.Instances.Get(faults.App.Instance(0)), end: end, appStarted: make(chan struct{})}
-	r.last.observed.Attach(w.Live)
+	r.last.observed = w.Live
 	w.Live.Instances.OnRefusal(o.supplyWhileWaiting)
 	w.Live.OnExit(func(in *target.Instance) bool { return o.supplyAfterExit(ctx, in) })
 	w.BeforeRestart(func(hasWaited bool) bool { return o.supplyTopics(ctx, hasWaited) })
@@ -80,7 +81,10 @@ func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 	if err := o.startAll(ctx); err != nil {
 		return err
 	}
-	if w.List != nil {
+	switch {
+	case w.Survey != nil:
+		return o.SurveyRoutes(ctx)
+	case !r.options.WaitsForOwner:
 		return o.playList(ctx)
 	}
 	if err := o.open(ctx); err != nil {
@@ -116,7 +120,22 @@ func (o *offer) noteProcesses() {
 
 // playList takes the place of the clients.
 func (o *offer) playList(ctx context.Context) error {
-	err := o.SendList(ctx, func() { o.awaitRestart(ctx) })
+	last := &o.recorder.last
+	if isFinalList(o.List) {
+		o.player = o.recorder.options.NewPlayer(last.observed, &o.reading)
+	}
+	err := o.SendList(ctx, func(r manifest.Request, send func() (manifest.Request, string)) {
+		defer o.awaitRestart(ctx)
+		if o.player == nil {
+			send()
+			return
+		}
+		o.player.WatchListed(ctx, r, func() (manifest.Request, string) {
+			sent, failure := send()
+			last.watchedList = append(last.watchedList, sent)
+			return sent, failure
+		})
+	})
 	if len(o.Found.Sent.LeftOut) > 0 && o.recorder.mayLackSTARTTLS(o.seen) {
 		o.recorder.last.lacksSTARTTLS = true
 		return watch.ErrStopped
@@ -125,6 +144,11 @@ func (o *offer) playList(ctx context.Context) error {
 		return err
 	}
 	return o.watchLateWork(ctx)
+}
+
+// isFinalList is false if a request takes a value from an answer, because a state would lack that value.
+func isFinalList(list []manifest.Request) bool {
+	return len(list) > 0 && !slices.ContainsFunc(list, func(r manifest.Request) bool { return len(request.SavedNames(r)) > 0 })
 }
 
 // open invites the clients, unless the service is already seen to lack something.
@@ -300,16 +324,13 @@ func (o *offer) awaitRestart(ctx context.Context) {
 
 // rowsSince lists what the app has committed since that time, as in "insert orders, insert outbox".
 func (o *offer) rowsSince(ctx context.Context, begin time.Duration) string {
-	seen, err := o.Read(context.WithoutCancel(ctx), nil) // a cancelled query would close the connection
+	changes, err := o.ChangesSince(ctx, begin)
 	if err != nil {
 		return "unknown rows"
 	}
 	var rows []string
-	for _, c := range seen.Changes {
-		row := c.Kind + " " + infer.BareName(c.Definition.Name)
-		if c.At >= begin && c.Program == string(faults.App) && !slices.Contains(rows, row) {
-			rows = append(rows, row)
-		}
+	for _, c := range changes {
+		rows = lists.AppendNew(rows, c.Kind+" "+c.Table)
 	}
 	const maxListed = 6
 	if len(rows) > maxListed+1 {

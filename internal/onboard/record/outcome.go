@@ -3,6 +3,7 @@ package record
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 	"sync"
 
@@ -20,6 +21,8 @@ import (
 type Player interface {
 	// Watch calls send, which fills in the answer.
 	Watch(ctx context.Context, x *har.Exchange, send func())
+	// WatchListed is for a request of a list. The function send is that of [watch.Sender].
+	WatchListed(ctx context.Context, r manifest.Request, send func() (_ manifest.Request, failure string))
 	// Finish follows the last request. It shows a line for each route, and then watches the idle service.
 	Finish(ctx context.Context, show func(line string)) error
 }
@@ -33,6 +36,8 @@ type Outcome struct {
 	WhyOutdated string
 	// CommandFailure says how the command has failed, or is "".
 	CommandFailure string
+	// LeftOut has a sentence for each request of a list that is not tested.
+	LeftOut []string
 
 	newProgramByOld map[faults.Role]faults.Role
 	// oldServerByNew has the keys of the destinations and the side services that were called otherwise.
@@ -81,6 +86,8 @@ func (r *Recorder) whyOutdated(attempts []isolate.Attempt) string {
 		return hasOtherRole && a.LedTo == "" && slices.ContainsFunc(manifest.DestinationNames(m), hasAddress)
 	}
 	switch i := slices.IndexFunc(attempts, isServedNow); {
+	case !r.options.WaitsForOwner && !reflect.DeepEqual(r.last.watchedList, r.Sent()):
+		return "the list has changed while it was sent"
 	case r.last.lostByRestart != "":
 		return r.last.lostByRestart
 	case i >= 0:

@@ -20,17 +20,17 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/record/capture"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
-	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/supply"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial"
-	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
 // Options say who sends the requests of a recording, and where.
 type Options struct {
+	// WaitsForOwner means that the owner or a command sends the requests. Otherwise they come from a list or an OpenAPI document.
+	WaitsForOwner bool
 	// Port replaces the service's usual port, unless it is 0.
 	Port int
 	// Command sends the requests, and ShowOutput gets each of its lines.
@@ -38,8 +38,7 @@ type Options struct {
 	ShowOutput func(line string)
 	// AwaitEnter is used if there is no command. It returns an error when the input or the context has ended.
 	AwaitEnter func(context.Context) error
-	// NewPlayer is not used for a list.
-	NewPlayer PlayerMaker
+	NewPlayer  PlayerMaker
 }
 
 // Error is a reason for which nothing could be recorded, and which the user can remove.
@@ -66,8 +65,7 @@ type Recorder struct {
 	// wasDisturbed means that a topic was missing while the clients sent requests.
 	wasDisturbed atomic.Bool
 	// startsAppFirst means that the other processes wait for the app.
-	startsAppFirst bool
-	untriedRelays  []hints.Proposal
+	startsAppFirst, hasAskedForRelay bool
 
 	// These fields hold the result of [Recorder.Record].
 	exchanges   []har.Exchange
@@ -83,6 +81,8 @@ type offerEnd struct {
 	unusable error
 	seen     *activity
 	observed *trial.Observed
+	// watchedList has the requests of a list as the player has seen them.
+	watchedList []manifest.Request
 	// lostByRestart says what this start lacks of an earlier one, although it has got the same requests.
 	lostByRestart                string
 	callsConsumer, hasSetUpFirst bool
@@ -96,10 +96,7 @@ type offerEnd struct {
 // New takes the service's port at once, if the folder names it. Call it after [service.Service.Propose], and close the result.
 func New(sup *supply.Supplier, o Options) (*Recorder, error) {
 	r := &Recorder{Supplier: sup, options: o}
-	if !r.NeedsOrder() {
-		r.DropKeysOfOrder()
-	}
-	if r.HasList() {
+	if !o.WaitsForOwner {
 		return r, nil
 	}
 	return r, r.listen(r.AppPort())
@@ -143,25 +140,26 @@ func (r *Recorder) Close() {
 	r.command, r.proxy = nil, nil
 }
 
-// Sent returns those requests of the list that have worked in the last start, or else the recorded ones.
-func (r *Recorder) Sent() []manifest.Request {
-	if !r.HasList() {
-		return har.RequestsOf(r.exchanges)
-	}
-	return r.found.Sent.Requests()
-}
+// Sent returns those requests of the list that have worked in the last start.
+func (r *Recorder) Sent() []manifest.Request { return r.found.Sent.Requests }
 
 // HasSeenOutput reports whether the last start has sent any message.
 func (r *Recorder) HasSeenOutput() bool { return r.last.seen.sentInAll() > 0 }
 
 // FailureWithoutRoute says what to do if no route of the requests can be judged.
 func (r *Recorder) FailureWithoutRoute() *diagnosis.Failure {
-	if r.HasSeenOutput() {
-		return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has an output that can be judged",
-			Fix: "remove the reasons above, or give a request that places an order with --request"}
+	switch sent := r.found.Sent; {
+	case r.HasSeenOutput():
+		return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has an output that can be judged", Fix: "remove the reasons above, or give another request"}
+	case r.options.WaitsForOwner, sent.HasRows:
+		return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has led to a message, a call, a mail or a job",
+			Fix: "if another process publishes the events or runs the jobs, give its command with --relay"}
+	case sent.Redirect != "":
+		return &diagnosis.Failure{Step: diagnosis.Committed, What: "the service answered with " + sent.Redirect + ", and added no row to the trial's database",
+			Fix: "if that is a login page, log in with --setup; otherwise correct the request's path and fields"}
 	}
-	return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has led to a message, a call, a mail or a job",
-		Fix: "if another process publishes the events or runs the jobs, give its command with --relay"}
+	return &diagnosis.Failure{Step: diagnosis.Committed, What: "the service accepted the requests, but changed no row in the trial's database",
+		Fix: "give a request that saves something, and give the service the database's address with --env 'NAME={{.Database.URL}}'"}
 }
 
 // Exchanges returns the requests of [Recorder.Record], with the answers of its last start.
@@ -170,21 +168,17 @@ func (r *Recorder) Exchanges() []har.Exchange { return r.exchanges }
 // OfferedPort returns the port at which the clients of [Recorder.Record] have reached the service.
 func (r *Recorder) OfferedPort() int { return r.offeredPort }
 
-// LastStart returns what the last start of [Recorder.Record] has shown, such as the refused connections. It has no keys of an order.
+// LastStart returns what the last start of [Recorder.Record] has shown, such as the refused connections.
 func (r *Recorder) LastStart() *watch.Findings { return r.found }
 
 // Record takes the owner's requests, and frees the port. The draft then describes the processes and the servers with which those
-// requests work, and has no order. The findings are nil unless the service has failed.
+// requests work. The findings are nil unless the service has failed.
 func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Findings, err error) {
-	r.session, r.untriedRelays, r.UntriedRelays = s, r.UntriedRelays, nil // no other process takes the place of one that fails
-	if !r.HasStarted {
-		r.PresumeSchema()
-	}
+	r.session = s
+	r.PresumeSchema()
 	r.TakePortOfCommand()
 	r.AddAllProcesses()
-	r.found, err = r.record(ctx, r.starterOn(s))
-	r.KeepPresumed()
-	r.UntriedRelays = r.untriedRelays
+	r.found, err = r.record(ctx)
 	if r.outcome.CommandFailure = r.commandFailure(); r.outcome.CommandFailure != "" {
 		r.tell("record", "%s. The requests so far are tested, but no run can pass until it succeeds.", r.outcome.CommandFailure)
 	}
@@ -205,8 +199,8 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Fin
 	if found.WasStopped {
 		return nil, Error{errors.New("the service still lacks a server or a topic after many starts; name them with --broker-kind, --topic or --service")}
 	}
-	found.Operations.LeftOut = slices.Concat(found.Sent.LeftOut, r.Plan.LeftOut)
-	r.NoteLeftOut(service.RequestsKey, found.Operations.LeftOut)
+	r.outcome.LeftOut = slices.Concat(r.RequestsToOtherPorts(), found.Sent.LeftOut, r.Plan.LeftOut)
+	r.NoteLeftOut(service.RequestsKey, r.outcome.LeftOut)
 	for _, name := range found.ServicesWithQueues {
 		r.Tell(service.LabelLeftOut, "The side service "+name+" may hold a job queue. Its jobs are not judged, because the consumers are tested on one broker.")
 	}
@@ -222,47 +216,67 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Fin
 	return nil, r.last.unusable
 }
 
-func (r *Recorder) starterOn(s *session.Session) supply.Starter {
-	return func(ctx context.Context, o watch.Options) (*watch.Findings, error) {
-		seen, observed := newActivity(), &trial.Observed{}
-		r.last = offerEnd{seen: seen, observed: observed, callsConsumer: o.Target.CallsConsumer()}
-		o.Operate, o.OnTraffic = r.offerToOwner, func(traffic wire.Observation) {
-			seen.observe(traffic)
-			observed.Observe(traffic)
-		}
-		if o.Target = r.asRecorded(o.Target); o.Target.Requests != nil && !r.NeedsOrder() {
-			o.System = trial.BootAndKeep
-		}
-		o.ShouldStop = func(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
-			r.drafting.Lock()
-			defer r.drafting.Unlock()
-			return r.last.whyRestart != "" || r.ShouldRestart(attempts, uses) || r.lacksReceiver(attempts)
-		}
-		o.NeedsOwnDatabase, o.TakePort = whileLocked(&r.drafting, o.NeedsOwnDatabase), whileLocked(&r.drafting, o.TakePort)
-		found, err := watch.BuildAndObserve(ctx, s, o)
-		if err != nil {
-			return nil, err
-		}
-		for i, a := range found.Attempts { // those of the failure have no role
-			found.Attempts[i].Role = cmp.Or(a.Role, found.FailedProgram)
-		}
-		found.Attempts = r.last.seen.withoutCallsToSelf(found.Attempts)
-		found.LacksTables = found.LacksTables || r.last.lacksTables
-		found.FailIfConsumerMissesTable()
-		if lacksServer := r.last.whyRestart != "" || len(r.MissingReceivers(found.Attempts)) > 0; lacksServer && found.OtherPort == 0 { // the service is not to blame for a refused call
-			found.Failure, found.WasStopped = nil, true
-		}
-		return found, nil
+// startOnce starts the service, and lets it get the requests.
+func (r *Recorder) startOnce(ctx context.Context) (*watch.Findings, error) {
+	target, err := r.Target()
+	if err != nil {
+		return nil, err
 	}
+	r.Tell(service.LabelStep, "starting the service, with "+r.Database().DisplayName+" and "+r.Destination().DisplayName)
+	seen, o := newActivity(), r.OptionsFor(target)
+	r.last = offerEnd{seen: seen, callsConsumer: target.CallsConsumer()}
+	o.Operate, o.OnTraffic = r.offerToOwner, seen.observe
+	if !r.options.WaitsForOwner {
+		o.Survey = r.SurveyOptions()
+	}
+	if r.options.WaitsForOwner || isFinalList(r.List) {
+		o.System = trial.BootAndKeep
+	}
+	o.ShouldStop = func(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
+		r.drafting.Lock()
+		defer r.drafting.Unlock()
+		return r.last.whyRestart != "" || r.ShouldRestart(attempts, uses) || r.lacksReceiver(attempts)
+	}
+	o.NeedsOwnDatabase, o.TakePort = whileLocked(&r.drafting, o.NeedsOwnDatabase), whileLocked(&r.drafting, o.TakePort)
+	found, err := watch.BuildAndObserve(ctx, r.session, o)
+	if err != nil {
+		return nil, err
+	}
+	for i, a := range found.Attempts { // those of the failure have no role
+		found.Attempts[i].Role = cmp.Or(a.Role, found.FailedProgram)
+	}
+	found.Attempts = seen.withoutCallsToSelf(found.Attempts)
+	found.LacksTables = found.LacksTables || r.last.lacksTables
+	found.FailIfConsumerMissesTable()
+	if lacksServer := r.last.whyRestart != "" || len(r.MissingReceivers(found.Attempts)) > 0; lacksServer && found.OtherPort == 0 { // the service is not to blame for a refused call
+		found.Failure, found.WasStopped, found.Plan = nil, true, nil
+	}
+	if found.Failure != nil {
+		err = r.NoteFailure(found)
+	}
+	return found, err
 }
 
-// asRecorded returns the target as the trials of its routes see it, whose schema and states have no built-in consumer.
-func (r *Recorder) asRecorded(t manifest.Target) manifest.Target {
-	if r.HasList() {
-		return t
+// startUntilSettled returns the findings of the first start after which there is nothing more to supply.
+func (r *Recorder) startUntilSettled(ctx context.Context) (*watch.Findings, error) {
+	const maxStarts = 14 + manifest.MaxDestinations
+	for count := 1; ; count++ {
+		found, err := r.startOnce(ctx)
+		if err != nil || count >= maxStarts {
+			return found, err
+		}
+		why := ""
+		if lacksDocument := found.Plan != nil && found.APIDocumentPath == ""; !lacksDocument {
+			why, err = r.revise(ctx, found)
+		}
+		if why == "" && err == nil && found.Plan != nil {
+			why, err = r.TakePlan(ctx, *found.Plan)
+		}
+		if why == "" || err != nil {
+			return found, err
+		}
+		r.Tell(service.LabelRetry, why)
 	}
-	t.Requests = &manifest.Requests{}
-	return manifest.WithoutOrders(t)
 }
 
 func whileLocked[T any](mu *sync.Mutex, ask func(T) bool) func(T) bool {
@@ -278,7 +292,7 @@ func (r *Recorder) lacksReceiver(attempts []isolate.Attempt) bool {
 	return r.last.seen.arePortsKnown.Load() && len(r.MissingReceivers(r.last.seen.withoutCallsToSelf(attempts))) > 0
 }
 
-// revise is the [supply.reviser] of a recording. It supplies all that it can at once, because the clients wait for each start.
+// revise returns why the service is started again, or "". It supplies all that it can at once, because the clients wait for each start.
 func (r *Recorder) revise(ctx context.Context, f *watch.Findings) (why string, err error) {
 	var reasons []string
 	if r.last.whyRestart != "" {
@@ -295,24 +309,46 @@ func (r *Recorder) revise(ctx context.Context, f *watch.Findings) (why string, e
 		why, err = r.Revise(ctx, f)
 	case len(reasons) > 0:
 	case f.Failure == nil && !f.WasStopped:
-		if why = r.useQueueAsBroker(f); why == "" && r.last.unusable == nil {
-			why = r.addRelayToSilentService(r.untriedRelays, r.last.seen)
-		}
-		if r.SettleDotenv(f); why == "" && r.last.unusable == nil {
-			why = r.LeaveDotenv(f.DotenvReaders, f.Failure != nil)
-		}
+		why, err = r.reviseWorkingService(ctx, f)
 	default:
 		if why = r.moveFinishedProcess(f.FailedProgram, r.last.seen); why == "" {
 			why, err = r.Revise(ctx, f)
+		}
+		if why == "" && err == nil && f.Failure != nil {
+			why = r.leaveOutFailedProcess(f, r.last.seen)
 		}
 	}
 	return strings.TrimSpace(strings.Join(append(reasons, why), " ")), err
 }
 
+func (r *Recorder) reviseWorkingService(ctx context.Context, f *watch.Findings) (why string, _ error) {
+	r.SettleDotenv(f)
+	if why := r.useQueueAsBroker(f); why != "" || r.last.unusable != nil {
+		return why, nil
+	}
+	isSilent := !r.HasSeenOutput() && f.Plan == nil // a survey does not wait for a slow relay
+	if isSilent {
+		why = r.AdaptToSilence(f)
+	}
+	if isSilent && why == "" {
+		why = r.addRelayToSilentService(r.UntriedRelays, r.last.seen)
+	}
+	if isSilent && why == "" && r.LacksRelayProcess() && !r.last.seen.hasWorker() && !r.hasAskedForRelay {
+		r.hasAskedForRelay = true
+		if why, err := r.AskFor(ctx, service.Relay); why != "" || err != nil {
+			return why, err
+		}
+	}
+	if why == "" {
+		why = r.LeaveDotenv(f.DotenvReaders, false)
+	}
+	return why, nil
+}
+
 // record returns the findings of the last start.
-func (r *Recorder) record(ctx context.Context, start supply.Starter) (*watch.Findings, error) {
+func (r *Recorder) record(ctx context.Context) (*watch.Findings, error) {
 	for {
-		found, err := r.StartAndRevise(ctx, start, r.revise, supply.MaxStarts+manifest.MaxDestinations)
+		found, err := r.startUntilSettled(ctx)
 		switch {
 		case ctx.Err() != nil, err != nil:
 			return nil, cmp.Or(ctx.Err(), err)

@@ -3,10 +3,12 @@ package record
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -91,4 +93,17 @@ func (r *Recorder) moveFinishedProcess(key string, seen *activity) (why string) 
 		return service.FlagName(key) + " has exited with status 0, so it runs once at each start."
 	}
 	return ""
+}
+
+// leaveOutFailedProcess goes on without a process of the folder that fails before it has had any part in the events. Each report names it.
+func (r *Recorder) leaveOutFailedProcess(f *watch.Findings, seen *activity) (why string) {
+	key := f.FailedProgram
+	did := seen.of(key)
+	hasPart := did.hasDeliveries || did.hasSubscribed || did.sentCount > 0
+	if r.IsGivenConsumer(key) || hasPart || f.Consumers[key].MissingTableError != "" {
+		return ""
+	}
+	what, _, _ := strings.Cut(f.Failure.What, ";") // the rest quotes its log, which may have a secret
+	r.LeaveOutProcess(key, what)
+	return service.FlagName(key) + " is left out, because it does not run: " + f.Failure.What
 }

@@ -4,12 +4,15 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/servicetest"
 	"github.com/outboxtest/outboxtest/internal/onboard/supply"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -51,6 +54,19 @@ func TestAProcessWithAnotherImageNeverRunsBesideARole(t *testing.T) {
 		m := in.Draft.Manifest
 		if got := fmt.Sprint(len(m.App.Beside), slices.Sorted(maps.Keys(m.Consumers)), slices.Sorted(maps.Keys(m.NotStarted))); got != c.want {
 			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+func TestOnlyAProcessWithoutAPartInTheEventsIsLeftOutForItsFailure(t *testing.T) {
+	const key = "consumers.report"
+	for _, hasDeliveries := range []bool{false, true} {
+		in := draftToRecord(t, "report: python3 s.py report", nil)
+		failed := &watch.Findings{FailedProgram: key, Failure: &diagnosis.Failure{What: "it exited; its log has a key"}, Consumers: map[string]*watch.ConsumerFindings{key: {}}}
+		in.leaveOutFailedProcess(failed, &activity{byProgram: map[string]programActivity{key: {hasDeliveries: hasDeliveries}}})
+		in.Finish()
+		if m := in.Draft.Manifest; (len(m.Consumers) > 0) != hasDeliveries || strings.HasSuffix(m.NotStarted["report"], ": it exited") == hasDeliveries {
+			t.Errorf("with deliveries %t, the consumers are %v, and not started is %v", hasDeliveries, m.Consumers, m.NotStarted)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (o *offer) startAll(ctx context.Context) error {
 	o.noteProcesses()
 	o.seen.arePortsKnown.Store(true)
 	o.Live.BeginSchedule()
-	tables, err := o.ReadTables(ctx)
+	tables, err := o.Live.DB.Tables(ctx)
 	if err != nil {
 		return err
 	}

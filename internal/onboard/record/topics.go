@@ -129,7 +129,7 @@ func (o *offer) addFurtherTopics(ctx context.Context, name string, uses brokerke
 // createDraftedTopics reports whether it could, and otherwise asks for another start. It needs [Recorder.drafting].
 func (o *offer) createDraftedTopics(ctx context.Context, why string) bool {
 	r := o.recorder
-	if next, err := r.Target(); err != nil || o.Live.AddServers(ctx, r.asRecorded(next)) != nil {
+	if next, err := r.Target(); err != nil || o.Live.AddServers(ctx, next) != nil {
 		r.last.whyRestart = why
 		return false
 	}

@@ -2,7 +2,9 @@ package request
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -36,4 +38,27 @@ func WithRenamed(r manifest.Request, name, other string) manifest.Request {
 		all[i] = use.ReplaceAllLiteralString(text, ".Saved."+other)
 	}
 	return withTexts(r, all)
+}
+
+var rowID = lazyregexp.New(`\B\.ID\b`)
+
+// UsesRowID reports whether the request has the template {{.ID}}.
+func UsesRowID(r manifest.Request) bool {
+	return slices.ContainsFunc(anyTemplate.FindAllString(Text(r), -1), rowID.MatchString)
+}
+
+// AsSample is [WithSamples] for a request of an order, which may be sent once for each customer, or name the order by its answer.
+func AsSample(r manifest.Request, n int) manifest.Request {
+	const savedID = "idOfOrder"
+	if r.ID != "" {
+		saves := map[string]string{savedID: r.ID}
+		maps.Copy(saves, r.Save)
+		r.Save = saves
+	}
+	r.ID, r.Once = "", ""
+	all := texts(r)
+	for i, text := range all {
+		all[i] = anyTemplate.ReplaceAllStringFunc(text, func(template string) string { return rowID.ReplaceAllString(template, ".Saved."+savedID) })
+	}
+	return WithSamples(withTexts(r, all), n)
 }

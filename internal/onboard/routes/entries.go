@@ -20,6 +20,10 @@ import (
 // If that run is a quick one, it may also get [sweep.Routes.LearnRest]. The function onProgress may be nil.
 func Learn(ctx context.Context, s *session.Session, t manifest.Target, precedesQuickRun bool, onProgress func(sweep.Progress)) (found sweep.Routes, _ error) {
 	o := sweep.Options{Quick: precedesQuickRun, Progress: onProgress, Secrets: s.SecretsOf(t), Log: cmp.Or(s.Options.Stack.Log, slog.New(slog.DiscardHandler))}
+	t, _, err := OfOrder(t)
+	if err != nil {
+		return sweep.Routes{}, err
+	}
 	r, err := s.NewRun(ctx, t, o, time.Now())
 	if err != nil {
 		return sweep.Routes{}, err
@@ -42,7 +46,7 @@ func Entries(found sweep.Routes) map[string]manifest.Route {
 	for _, r := range found.Judged {
 		entry := r.Entry()
 		entry.Decides = nil
-		if r.Name != route.NameOfBatch {
+		if len(route.LinesOf(entry)) > 0 {
 			entries[r.Name] = entry
 		}
 	}

@@ -30,12 +30,12 @@ type lesson struct {
 	// stateAtRest is the state before the request, once the work of the earlier ones is done.
 	stateAtRest *trial.State
 	whyFailed   string
-	// entry is what the request owes if the manifest says nothing.
-	entry  manifest.Route
-	judged *trial.Route
+	// learned and entry are what the request owes if the manifest says nothing.
+	learned *route.Route
+	entry   manifest.Route
+	judged  *trial.Route
 	// likeness is [route.Route.Likeness].
 	likeness string
-	outbox   []string
 	stops    []route.Stop
 	// rest is what the service has done before the request, about the earlier ones.
 	rest               route.Activity
@@ -43,6 +43,8 @@ type lesson struct {
 	// ofJobs is the same lesson about the rows of the request's jobs, or nil. That one has isOfJobs.
 	ofJobs   *lesson
 	isOfJobs bool
+	// leftOutOfJobs is [route.Route.LeftOut] for jobs that owe nothing.
+	leftOutOfJobs []string
 	// isUrgent is [trial.Options.IsUrgent]. mayHaveExpired means that the second copy of a request with a key was turned away.
 	isUrgent, mayHaveExpired bool
 }
@@ -134,7 +136,7 @@ func (p *playback) isLikePass(l *lesson) bool {
 	if !l.hasWorked() || l.mayHaveExpired || p.hasDoneLess(l) {
 		return false
 	}
-	return p.background.BacklogAt(l.SentAt, p.whole.Activity, l.outbox).IsClearedBy(l.rest, l.Activity)
+	return p.background.BacklogAt(l.SentAt, p.whole.Activity, l.learned.Outbox).IsClearedBy(l.rest, l.Activity)
 }
 
 func (p *playback) tryLessonOnce(ctx context.Context, job lessonJob, l *lesson) (*lesson, error) {
@@ -163,18 +165,22 @@ func (p *playback) tryLessonOnce(ctx context.Context, job lessonJob, l *lesson) 
 func (l *lesson) learn() error {
 	r, err := l.routeFor(manifest.Route{})
 	if err == nil {
-		l.entry, l.outbox, l.likeness, l.stops = r.Entry(), r.Outbox, r.Likeness(), r.Stops()
+		l.learned, l.entry, l.likeness, l.stops = r, r.Entry(), r.Likeness(), r.Stops()
 	}
 	if err != nil || l.isOfJobs {
 		return err
 	}
 	ofJobs := *l
 	ofJobs.isOfJobs, ofJobs.ofJobs, l.ofJobs = true, nil, nil
-	err = ofJobs.learn()
-	if !ofJobs.isSilent() {
+	if err := ofJobs.learn(); err != nil {
+		return err
+	}
+	if ofJobs.isSilent() {
+		l.leftOutOfJobs = ofJobs.learned.LeftOut
+	} else {
 		l.ofJobs = &ofJobs
 	}
-	return err
+	return nil
 }
 
 func (l *lesson) saveStateAtRest(ctx context.Context, o *trial.Observed) (err error) {
@@ -339,7 +345,7 @@ func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
 		return nil, err
 	}
 	r.Owe(entry)
-	if isOfJobs {
+	if isOfJobs || slices.Equal(l.request.Run, manifest.PipedOrder().Run) { // a pipe has no client that retries
 		return r, nil
 	}
 	return r, r.LearnResend(l.Lesson, l.request, entry)

@@ -207,6 +207,16 @@ func (p *Player) Watch(ctx context.Context, x *har.Exchange, send func()) {
 	})
 }
 
+// WatchListed is like [Player.Watch] for a request of a list. The function send returns it with what it accepts as an answer, and how
+// it has failed, or "".
+func (p *Player) WatchListed(ctx context.Context, r manifest.Request, send func() (_ manifest.Request, failure string)) {
+	p.pass(ctx, r, false, func() (a answered) {
+		a.request, a.failure = send()
+		a.promisesCommit = true
+		return a
+	})
+}
+
 // pass calls send between a look at the state and a look at what the request has done.
 func (p *Player) pass(ctx context.Context, request manifest.Request, isRead bool, send func() answered) {
 	const longestTurn = 5 * time.Second // a long poll may wait for the very next request

@@ -129,8 +129,8 @@ func (f *finder) learnRest(ctx context.Context, r *sweep.Run, sc scenario.Scenar
 	if needsOrder := sc.Route == "" || len(placed) > 1; needsOrder && manifest.HasOnlyRoutes(r.Target.Manifest) {
 		err = f.findOrder(ctx, sc.Route)
 	}
-	lacksOrder := manifest.HasOnlyRoutes(r.Target.Manifest) && !slices.ContainsFunc(f.found.Judged, func(r *trial.Route) bool { return r.Repeated != nil })
-	if isWanted := sc.Route == "" || sc.Route == route.NameOfBatch; err == nil && lacksOrder && isWanted {
+	isPlain := sc.Route == "" && len(placed)+len(r.Options.Incidents) == 0
+	if isWanted := isPlain || sc.Route == route.NameOfBatch; err == nil && isWanted {
 		err = f.findBatch(ctx)
 	}
 	return f.found, err
@@ -210,16 +210,35 @@ func (f *finder) add(name string, l *lesson) {
 		f.addJudged(name, l, r)
 	case l.hasLostFootprint() && !l.IsRead && len(f.unexplained()) > 0: // by itself, the footprint may have been a worker's
 		leaveOut("when it was sent again to new processes, it got the same status and committed nothing")
-	case len(r.Outputs) == 0 && len(r.LeftOut) > 0:
-		f.found.Notes = append(f.found.Notes, name+" is not tested, because it has only "+r.LeftOut[0]+".")
 	case len(r.Outputs) == 0:
-		if name == l.Name && !l.IsRead {
-			f.found.Silent = append(f.found.Silent, name)
-		}
+		f.addSilent(name, l, r)
 	case !r.CanFail() && !r.FailsWithoutFault():
 		f.found.Notes = append(f.found.Notes, name+" sends "+r.Outputs[0].Type+" and commits nothing, so no crash can make the two disagree.")
 	default:
 		f.addJudged(name, l, r)
+	}
+}
+
+// addSilent takes a request without an output. What it does in the outbox of another route may show that it should have one.
+func (f *finder) addSilent(name string, l *lesson, r *route.Route) {
+	for _, other := range lists.Keep(f.lessons, func(other *lesson) bool { return other.hasWorked() && !other.isSilent() && len(r.LeftOut) == 0 }) {
+		if other.learned.EndsRowOtherwise(l.Lesson) {
+			why := fmt.Sprintf("nothing has followed from its row in %s, which a worker has left in another state than those of %s; if that is intended, write owes: [] for this route",
+				strings.Join(other.learned.Outbox, " or "), other.Name)
+			f.found.Unjudged = append(f.found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: why})
+			return
+		}
+		if tables := other.learned.UndoneOutboxOf(l.Lesson); len(tables) > 0 && r.CanFail() && l.failure == "" {
+			r.Outbox, r.HasUndoneOutboxRow = tables, true
+			f.addJudged(name, l, r)
+			return
+		}
+	}
+	switch leftOut := slices.Concat(r.LeftOut, l.leftOutOfJobs); {
+	case len(leftOut) > 0:
+		f.found.Notes = append(f.found.Notes, name+" is not tested, because it has only "+leftOut[0]+".")
+	case name == l.Name && !l.IsRead:
+		f.found.Silent = append(f.found.Silent, name)
 	}
 }
 

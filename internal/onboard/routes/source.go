@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/onboard/record/capture"
@@ -27,19 +28,24 @@ type source struct {
 
 func (s source) sendAll(ctx context.Context, p *Player) error {
 	app := service{p, p.live.Instances.Get(faults.App.Instance(0)), s.secrets}
+	for _, r := range s.Requests.Send {
+		p.WatchListed(ctx, r, func() (manifest.Request, string) { return r, s.send(ctx, app, r).Reason })
+	}
 	switch {
 	case len(s.Requests.Run) > 0:
 		return s.runCommand(ctx, app)
 	case s.Requests.File != "":
 		return s.playFile(ctx, app)
 	}
-	for _, r := range s.Requests.Send {
-		p.pass(ctx, r, false, func() answered {
-			a := p.live.Instances.SendSetupRequest(ctx, app.Instance, r)
-			return answered{request: r, promisesCommit: true, failure: a.Reason}
-		})
-	}
 	return nil
+}
+
+func (s source) send(ctx context.Context, app service, r manifest.Request) target.Answer {
+	live := app.player.live
+	if manifest.HasPipedApp(s.Manifest) {
+		return live.Place(ctx, scenario.Order{Order: "o1", Customer: "c1"})
+	}
+	return live.Instances.SendSetupRequest(ctx, app.Instance, r)
 }
 
 func errorOfRequests(fix, format string, args ...any) error {

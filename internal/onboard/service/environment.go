@@ -310,24 +310,3 @@ func (svc *Service) risksOfLoadedSettings() (risks []string) {
 	}
 	return risks
 }
-
-// PresumeAddresses gives the addresses of .env.example to a command that has no settings. Another process would get them too, in
-// place of the address of its own database.
-func (svc *Service) PresumeAddresses() {
-	m := svc.Draft.Manifest
-	hasOthers := manifest.HasOwnConsumer(m) || len(svc.OtherProcesses()) > 0
-	if !m.Isolate || hasOthers || len(svc.settingsOf(manifest.RoleApp)) > 0 {
-		return
-	}
-	for _, s := range svc.Folder.Example {
-		if s.Template != "" && s.Value != "" && svc.addVariable(s.Name, fromFile(s, svc.addressOf(s))) {
-			svc.AreAddressesPresumed = true
-		}
-	}
-}
-
-// DropExample takes back all variables that init has added.
-func (svc *Service) DropExample() {
-	clear(svc.FoundEnv)
-	svc.AreAddressesPresumed, svc.usesExample = false, false
-}

@@ -13,9 +13,6 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// EffectsKey returns the key of a consumer's effects.
-func EffectsKey(consumerKey string) draft.Key { return draft.Key(consumerKey + ".effects") }
-
 // noteLeftOutMigrations names the files that init has found and not listed, so that the user can check that choice.
 func (svc *Service) noteLeftOutMigrations() {
 	if len(svc.leftOutMigrations) == 0 {
@@ -46,9 +43,6 @@ func (svc *Service) listLeftOutServices() {
 	}
 }
 
-// HandlersKey is the key for the handlers' effects. No flag gives it.
-const HandlersKey draft.Key = "handlers.effects"
-
 // Finish completes the draft for writing, and marks what it lacks. It returns the keys without which no run can start.
 func (svc *Service) Finish() (missing []draft.Key) {
 	m, d := &svc.Draft.Manifest, &svc.Draft
@@ -63,27 +57,10 @@ func (svc *Service) Finish() (missing []draft.Key) {
 		}
 	}
 	mark(Start.Key(), len(m.App.Start)+len(m.App.SQL) == 0, "the command that starts the service, such as [./service]")
-	if manifest.HasOnlyRoutes(*m) {
-		return missing
-	}
-	if svc.HasList() {
-		mark(RequestsKey, true, "the requests that lead to an event, such as {send: {http: POST /orders}}")
-		return missing
-	}
-	mark(Request.Key(), svc.LacksRequests(), `the request that places an order, such as {http: POST /orders, body: '{"ref":"{{.Order}}"}'}`)
-	mark(Committed.Key(), m.Committed == "", "the query for the committed orders, such as SELECT ref, id FROM orders")
-	hasHandlers := svc.Destination().IsAbsent
-	mark(HandlersKey, hasHandlers && (m.Handlers == nil || len(m.Handlers.Effects) == 0), "what each handler commits, such as {invoice: insert invoices}")
-	mark(EventOrder.Key(), !hasHandlers && m.Event.Order == "", "where an event names its order, such as body:$.order")
-	mark(EventID.Key(), !hasHandlers && m.Event.ID == "", "where an event has its id, such as header:Event-Id")
-	for _, c := range manifest.ConsumersOf(*m) {
-		mark(EffectsKey(c.Key), len(manifest.FootprintOf(c.Consumer)) == 0, "what the consumer commits for an event, such as [insert invoices]; or else the key applied or state")
-	}
+	hasRequests := m.Requests != nil || len(m.App.Place) > 0 || manifest.HasPipedApp(*m)
+	mark(RequestsKey, !hasRequests, "the requests that lead to an event, such as {send: {http: POST /orders}}")
 	return missing
 }
-
-// OperationsKey is the key for the requests that change an order.
-const OperationsKey draft.Key = "operations"
 
 // NoteLeftOut replaces the notes of a key by the sentences.
 func (svc *Service) NoteLeftOut(key draft.Key, sentences []string) {
@@ -118,10 +95,14 @@ const RequestsKey draft.Key = "requests"
 
 // TargetWith returns the draft as a target that has the key requests.
 func (svc *Service) TargetWith(requests manifest.Requests) (targets.Target, error) {
-	svc.ApplyEnv()
-	d := draft.Draft{Manifest: svc.Draft.Manifest}
-	d.Manifest.Requests = &requests
-	t, err := manifest.Parse("the manifest", d.Render(""), manifest.Folder(svc.Dir), nil)
+	return svc.targetWith(svc.finishedSoFar(), requests)
+}
+
+func (svc *Service) targetWith(m manifest.Manifest, requests manifest.Requests) (targets.Target, error) {
+	if !manifest.HasPipedApp(m) {
+		m.Requests = &requests
+	}
+	t, err := manifest.Parse("the manifest", (&draft.Draft{Manifest: m}).Render(""), manifest.Folder(svc.Dir), nil)
 	t.Dir = svc.Dir
 	svc.shareSecrets(&t)
 	return t, err
@@ -129,7 +110,11 @@ func (svc *Service) TargetWith(requests manifest.Requests) (targets.Target, erro
 
 // TakeRoutes puts the keys requests and routes into the draft.
 func (svc *Service) TakeRoutes(requests manifest.Requests, routes map[string]manifest.Route) {
-	svc.Draft.Manifest.Requests, svc.Draft.Manifest.Routes = &requests, routes
+	m := &svc.Draft.Manifest
+	m.Routes = routes
+	if !manifest.HasPipedApp(*m) {
+		m.Requests = &requests
+	}
 	if len(routes) == 0 {
 		return
 	}

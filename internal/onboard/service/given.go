@@ -43,7 +43,7 @@ const (
 // Key returns the manifest's key for the part.
 func (p Part) Key() draft.Key {
 	if key, ok := map[Part]draft.Key{
-		Start: "app.start", Request: "app.place", Requests: "app.place", Order: "app.place", Ready: "app.ready", Broker: "broker.kind", Topic: "broker.topics",
+		Start: "app.start", Request: RequestsKey, Order: RequestsKey, Ready: "app.ready", Broker: "broker.kind", Topic: "broker.topics",
 		SideService: "services", EventOrder: "event.order", EventID: "event.id",
 	}[p]; ok {
 		return key
@@ -69,7 +69,7 @@ func (svc *Service) Set(part Part, text string) error {
 		return err
 	}
 	svc.isGiven[part.Key()] = true
-	if part != Consumer || svc.Draft.Manifest.Consumer != nil { // the note of a key that is not set would stand alone
+	if isSet := part != Consumer || svc.Draft.Manifest.Consumer != nil; isSet && part.Key() != RequestsKey { // the note of a key that is not set would stand alone
 		svc.Draft.Note(part.Key(), "You gave this.")
 	}
 	return nil
@@ -142,29 +142,31 @@ func (svc *Service) parseService(text string) (err error) {
 	return nil
 }
 
-// parseOrder reads a way to place an order. It replaces the earlier ones, unless it is a request that may follow them.
+// parseOrder reads a request, or a way to place an order. It replaces the earlier ones, unless it is a request that may follow them.
 func (svc *Service) parseOrder(text string, mayFollow bool) error {
 	app := &svc.Draft.Manifest.App
-	if !mayFollow || text == "stdio" || strings.HasPrefix(text, "sql ") {
-		svc.Requests = nil
-		delete(svc.Draft.Notes, OperationsKey)
+	statements, isSQL := strings.CutPrefix(text, "sql ")
+	app.SQL, app.Stdio = nil, text == "stdio"
+	if !mayFollow || app.Stdio || isSQL {
+		svc.typed = nil
 	}
-	app.Place, app.SQL, app.Stdio = nil, nil, text == "stdio"
-	if statements, isSQL := strings.CutPrefix(text, "sql "); isSQL {
+	if isSQL {
 		app.SQL = sqlfile.Statements(statements)
-	} else if !app.Stdio {
-		parsed, err := svc.parseRequest(text)
-		if err != nil {
-			return err
-		}
+	}
+	if app.Stdio || isSQL {
+		svc.List = []manifest.Request{manifest.PipedOrder()}
+		return nil
+	}
+	parsed, err := svc.parseRequest(text)
+	if err == nil {
 		svc.addRequest(parsed)
 	}
-	return nil
+	return err
 }
 
 // parseRequest reads a request that comes after the setup steps and the requests which were given so far.
 func (svc *Service) parseRequest(text string) (request.Parsed, error) {
-	parsed, err := request.Parse(text, request.Options{Folder: manifest.Folder(svc.Dir), HasEarlierAnswers: len(svc.Draft.Manifest.Setup)+len(svc.Requests) > 0})
+	parsed, err := request.Parse(text, request.Options{Folder: manifest.Folder(svc.Dir), HasEarlierAnswers: len(svc.Draft.Manifest.Setup)+len(svc.typed) > 0})
 	svc.QuotedNames = append(svc.QuotedNames, parsed.QuotedNames...)
 	return parsed, err
 }

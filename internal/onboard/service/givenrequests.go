@@ -6,69 +6,40 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/httpfile"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
-// GivenRequest is one of several requests that the user gave.
-type GivenRequest struct {
-	manifest.Request
-	// Number counts the requests from 0.
-	Number, port int
-}
-
-// addRequest takes one more --request.
+// addRequest takes one more --request. The app is taken to have the commonest port.
 func (svc *Service) addRequest(parsed request.Parsed) {
-	svc.Requests = append(svc.Requests, GivenRequest{Request: parsed.Request, Number: len(svc.Requests), port: parsed.Port})
+	svc.typed = append(svc.typed, parsed)
 	countAt := func(port int) int {
-		return len(slices.DeleteFunc(slices.Clone(svc.Requests), func(g GivenRequest) bool { return g.port != port }))
+		return len(lists.Keep(svc.typed, func(p request.Parsed) bool { return p.Port == port }))
 	}
 	isCommonest := svc.Port == 0 || countAt(parsed.Port) >= countAt(svc.Port)
-	if len(svc.Requests) == 1 || parsed.Port != 0 && isCommonest {
+	if len(svc.typed) == 1 || parsed.Port != 0 && isCommonest {
 		svc.Port = parsed.Port
 	}
-	svc.setPlace()
+	svc.List = nil
+	for _, p := range lists.Keep(svc.typed, svc.goesToApp) {
+		svc.List = append(svc.List, p.Request)
+	}
 }
 
-// RequestsToApp returns the requests that go to the app's one port, and the others.
-func (svc *Service) RequestsToApp() (own, others []GivenRequest) {
-	for _, g := range svc.Requests {
-		if g.port == 0 || g.port == svc.Port {
-			own = append(own, g)
-		} else {
-			others = append(others, g)
+func (svc *Service) goesToApp(p request.Parsed) bool { return p.Port == 0 || p.Port == svc.Port }
+
+// RequestsToOtherPorts returns a sentence for each typed request that is left out, because it does not go to the app.
+func (svc *Service) RequestsToOtherPorts() (sentences []string) {
+	for _, p := range svc.typed {
+		if !svc.goesToApp(p) {
+			sentences = append(sentences, fmt.Sprintf("%s: it goes to port %d, and a manifest sends all requests to one port, here %d.", p.Request.Name(), p.Port, svc.Port))
 		}
 	}
-	return own, others
-}
-
-// carriesToken is false for a request that only keeps a value new for something that an earlier one has created.
-func (g GivenRequest) carriesToken() bool {
-	return request.NamesOrder(g.Request) && (manifest.SavedNamesIn(g.HTTP) == nil || strings.Contains(request.Text(g.Request), ".Order"))
-}
-
-// RequestsOf returns the plain requests.
-func RequestsOf(given []GivenRequest) (requests []manifest.Request) {
-	for _, g := range given {
-		requests = append(requests, g.Request)
-	}
-	return requests
-}
-
-// setPlace lets app.place end with the first request that carries a token, or else with the very first.
-func (svc *Service) setPlace() {
-	requests, _ := svc.RequestsToApp()
-	last := max(0, slices.IndexFunc(requests, GivenRequest.carriesToken))
-	svc.Draft.Manifest.App.Place = RequestsOf(requests[:last+1])
-	if delete(svc.Draft.Notes, OperationsKey); last+1 < len(requests) {
-		svc.Draft.Note(OperationsKey, "operations: NOT SEEN: init writes the later requests only after it has watched them work.")
-	}
+	return sentences
 }
 
 // ParseRecording reads the HAR file or the .http file of --requests.
@@ -83,7 +54,7 @@ func (svc *Service) ParseRecording(path string) error {
 	switch {
 	case err != nil:
 		return err
-	case svc.HasList():
+	case !svc.LacksRequests():
 		return errors.New("give one file, with all requests in the order in which they work")
 	case info.IsDir():
 		return fmt.Errorf("%s is a folder; name a HAR file or an .http file", path)

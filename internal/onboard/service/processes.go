@@ -1,7 +1,6 @@
 package service
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -9,8 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-// MaxTriedProcesses and MaxStartsForProcess limit the time for a folder with many services.
-const MaxTriedProcesses, MaxStartsForProcess = 8, 6
+// maxProcesses limits the time for a folder with many services.
+const maxProcesses = 8
 
 // OtherProcesses returns the deployed processes that the draft does not start.
 func (svc *Service) OtherProcesses() []hints.Deployed {
@@ -81,16 +80,5 @@ func (svc *Service) WhyNoConsumer(d hints.Deployed) string {
 // StartableProcesses returns the other processes that init may try.
 func (svc *Service) StartableProcesses(isLeftOut func(hints.Deployed) bool) []hints.Deployed {
 	list := slices.DeleteFunc(svc.OtherProcesses(), func(d hints.Deployed) bool { return svc.whyNotStartable(d) != "" || isLeftOut(d) })
-	return list[:min(len(list), MaxTriedProcesses)]
-}
-
-// Clone returns a copy to which a process can be added without a change to the original.
-func (svc *Service) Clone() *Service {
-	c := *svc
-	m := &c.Draft.Manifest
-	m.Consumers, m.Services, m.Destinations = maps.Clone(m.Consumers), maps.Clone(m.Services), maps.Clone(m.Destinations)
-	c.Draft.Notes, c.FoundEnv, c.ownEnvByRole = maps.Clone(svc.Draft.Notes), maps.Clone(svc.FoundEnv), maps.Clone(svc.ownEnvByRole)
-	c.schemaBuildsByConsumer = maps.Clone(svc.schemaBuildsByConsumer)
-	c.ProposedConsumers, c.dotenvUseByKey = maps.Clone(svc.ProposedConsumers), maps.Clone(svc.dotenvUseByKey)
-	return &c
+	return list[:min(len(list), maxProcesses)]
 }

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/history/route"
-	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/openapi"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -70,13 +68,8 @@ func (svc *Service) parseDocument(path string) (isDocument bool, _ error) {
 	return true, nil
 }
 
-func (svc *Service) hasOrder() bool {
-	app := svc.Draft.Manifest.App
-	return len(app.Place)+len(app.SQL) > 0 || app.Stdio
-}
-
-// LacksRequests reports whether there is neither an order nor a list.
-func (svc *Service) LacksRequests() bool { return !svc.hasOrder() && !svc.HasList() }
+// LacksRequests reports whether there is no list yet.
+func (svc *Service) LacksRequests() bool { return len(svc.List) == 0 }
 
 // HasNoSourceOfRequests reports whether neither the user nor the folder has any. Call it after [Service.ProposeRequests].
 func (svc *Service) HasNoSourceOfRequests() bool {
@@ -109,89 +102,5 @@ func WithoutTokens(uri string) string {
 	})
 }
 
-// maxRequestsForOrder limits such a list, because each request is tried on several orders.
-const maxRequestsForOrder = 30
-
-func partsOfOrder() []Part { return []Part{Committed, Pending, EventOrder, EventID} }
-
-// NeedsOrder reports whether an order is to be tried before routes: a flag describes one.
-func (svc *Service) NeedsOrder() bool {
-	isDescribed := slices.ContainsFunc(partsOfOrder(), func(p Part) bool { return svc.IsGiven(p.Key()) })
-	return !svc.HasTriedOrder && isDescribed
-}
-
-// TakeAsTyped makes the first write of a list the order, and what comes before it the setup.
-func (svc *Service) TakeAsTyped(list []manifest.Request) {
-	m, first := &svc.Draft.Manifest, request.FirstWriteAfterLogin(list)
-	for _, r := range list[:first] {
-		m.Setup = append(m.Setup, manifest.SetupStep{Request: r})
-	}
-	if list = list[first:]; len(list) > maxRequestsForOrder {
-		svc.Tell(LabelLeftOut, fmt.Sprintf("The last %d requests, because only %d are tried with an order.", len(list)-maxRequestsForOrder, maxRequestsForOrder))
-		list = list[:maxRequestsForOrder]
-	}
-	for i, r := range list {
-		svc.Requests = append(svc.Requests, GivenRequest{Request: r, Number: i})
-	}
-	svc.List, m.App.Place = nil, []manifest.Request{list[0]}
-	svc.Tell(string(Requests), "The first write is taken as the order: "+WithoutTokens(list[0].Name()))
-}
-
 // LabelLeftOut marks a line about something that is not tested.
 const LabelLeftOut = "left out"
-
-// ListRequestsWithKey makes a list of the typed requests if one carries a key. Its sender retries it, which an order's does not.
-// A request that the user has written as an order stays one.
-func (svc *Service) ListRequestsWithKey() {
-	own, _ := svc.RequestsToApp()
-	hasKey := slices.ContainsFunc(own, func(g GivenRequest) bool { return route.KeyOf(g.Request).Kind != "" })
-	if hasKey && !svc.NeedsOrder() && !slices.ContainsFunc(own, GivenRequest.carriesToken) {
-		svc.ListTypedRequests("one of them carries a key")
-		svc.HasTriedOrder = false
-	}
-}
-
-// HasList reports whether the requests are known, and are all to become routes. A [record.Recorder] sends them.
-func (svc *Service) HasList() bool { return len(svc.List) > 0 }
-
-// TakeListUnseen puts the list into the draft although nothing has sent it. A run then learns the routes.
-func (svc *Service) TakeListUnseen() {
-	if svc.NeedsOrder() {
-		svc.TakeAsTyped(svc.List)
-		return
-	}
-	var requests manifest.Requests
-	for _, r := range svc.List {
-		requests.Send = append(requests.Send, request.WithSamples(r, 1))
-	}
-	svc.DropKeysOfOrder()
-	svc.TakeRoutes(requests, nil)
-}
-
-// DropKeysOfOrder removes what flags have said about an order, because a manifest with only routes must not have those keys.
-func (svc *Service) DropKeysOfOrder() {
-	m := &svc.Draft.Manifest
-	m.App.Place, m.Committed, m.Pending, m.Event = nil, "", "", manifest.EventRules{}
-	delete(svc.Draft.Notes, Request.Key())
-	delete(svc.Draft.Notes, OperationsKey)
-	for _, part := range partsOfOrder() {
-		if delete(svc.Draft.Notes, part.Key()); svc.IsGiven(part.Key()) {
-			svc.Tell(string(RoutesKey), "--"+string(part)+" is not used, because routes are judged by the commit log and the messages themselves.")
-		}
-	}
-}
-
-// ListTypedRequests makes a list of the typed requests.
-func (svc *Service) ListTypedRequests(why string) {
-	own, others := svc.RequestsToApp()
-	svc.Tell(string(RoutesKey), "Each request is tried as it was typed, because "+why)
-	for _, g := range others {
-		svc.Tell(LabelLeftOut, g.Name()+": "+svc.DescribeOtherPort(g)+".")
-	}
-	svc.List, svc.Requests, svc.HasTriedOrder = RequestsOf(own), nil, true
-}
-
-// DescribeOtherPort says why a request that does not go to the app is left out.
-func (svc *Service) DescribeOtherPort(g GivenRequest) string {
-	return fmt.Sprintf("it goes to port %d, and a manifest sends all requests to one port, here %d", g.port, svc.Port)
-}

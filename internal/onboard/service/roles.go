@@ -9,33 +9,14 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
-	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
-
-// TryNextRelay takes the next process that may be the relay, and returns why, or "".
-func (svc *Service) TryNextRelay() (why string) {
-	if len(svc.UntriedRelays) == 0 {
-		return ""
-	}
-	next := svc.UntriedRelays[0]
-	svc.UntriedRelays = svc.UntriedRelays[1:]
-	return svc.UseAsRelay(next)
-}
 
 // UseAsRelay follows a start in which nothing was published, and returns why the service is started again.
 func (svc *Service) UseAsRelay(next hints.Proposal) (why string) {
 	svc.UseProposal(Relay, next)
 	svc.Draft.Note(Relay.Key(), "The service's own process published nothing. This command comes from %s.", next.Source)
 	return "Another process may publish the events: " + next.Text
-}
-
-// WithdrawOtherProcesses takes back the consumers and side processes of a recording. The search for an order tries them one by one.
-func (svc *Service) WithdrawOtherProcesses() {
-	for key := range svc.ProposedConsumers {
-		svc.removeConsumer(key)
-	}
-	svc.Sweepers = lists.Keep(svc.Sweepers, func(p hints.Proposal) bool { return !p.IsDeployed })
 }
 
 // AddNamedConsumer returns the consumer's key.
@@ -187,6 +168,16 @@ func (svc *Service) moveGivenParts(from, to string) {
 			svc.Draft.Manifest.Setup[i].Role = to
 		}
 	}
+}
+
+// LeaveOutProcess removes a consumer that comes from the folder, and keeps the reason for the key not-started.
+func (svc *Service) LeaveOutProcess(key, why string) {
+	for _, d := range svc.Folder.Deployed {
+		if d.Is(svc.ProposedConsumers[key]) {
+			svc.WhyLeftOutByName[d.Name] = why
+		}
+	}
+	svc.removeConsumer(key)
 }
 
 func (svc *Service) removeConsumer(key string) {

@@ -13,8 +13,8 @@ import (
 func (svc *Service) CollectSecrets() {
 	t := manifest.Target{Manifest: svc.Draft.Manifest, Dir: svc.Dir}
 	t.App.Place = slices.Concat(t.App.Place, svc.List)
-	for _, g := range svc.Requests {
-		t.App.Place = append(t.App.Place, g.Request)
+	for _, p := range svc.typed {
+		t.App.Place = append(t.App.Place, p.Request)
 	}
 	manifest.CollectSecrets(svc.Secrets, t)
 }
@@ -56,7 +56,7 @@ func (svc *Service) ownersSecretsAt(at secret.Place, text string, arguments []st
 	case "Headers": // a document may give the header of its API key any name
 		return append(spans, svc.Secrets.Find(text)...)
 	case "HTTP", "Body":
-		if slices.Contains([]string{"Requests", "App", "Operations"}, at.Section) && len(svc.Plan.Requests) > 0 {
+		if slices.Contains([]string{"Requests", "App"}, at.Section) && len(svc.Plan.Requests) > 0 {
 			return nil
 		}
 	}

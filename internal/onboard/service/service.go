@@ -1,15 +1,15 @@
 // Package service is the first stage of init. It finds a service's processes, settings, schema and requests in the user's flags and
-// in the folder, and starts nothing. The later stages change the [SideService] by what they see, and [Service.Finish] completes its manifest.
+// in the folder, and starts nothing. The later stages change the [Service] by what they see, and [Service.Finish] completes its manifest.
 package service
 
 import (
-	"cmp"
 	"context"
 	"path/filepath"
 	"strconv"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/survey"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
@@ -43,7 +43,7 @@ type processes struct {
 	proposedStart, ProposedRelay hints.Proposal
 	ProposedConsumers            map[string]hints.Proposal
 	Sweepers, UntriedRelays      []hints.Proposal
-	// WhyLeftOutByName says how each process has failed as a consumer.
+	// WhyLeftOutByName says why a process of the folder is not started.
 	WhyLeftOutByName map[string]string
 	rebuilds         []rebuild
 	hasRebuildFailed bool
@@ -66,8 +66,6 @@ type schemas struct {
 // variables holds the sources of the processes' environment.
 type variables struct {
 	FoundEnv map[string]variable
-	// AreAddressesPresumed means that no start has shown the need for the addresses in FoundEnv.
-	AreAddressesPresumed bool
 	// GivenEnvByKey holds the variables of --env by the key of their program. Those for all programs have the empty key.
 	GivenEnvByKey  map[string]map[string]variable
 	dotenvUseByKey map[string]dotenvUse
@@ -83,15 +81,13 @@ type variables struct {
 
 // requests says what the service is sent.
 type requests struct {
-	// Requests are those that the user has typed, and Port is theirs, or 0. QuotedNames are their variables in single quotes.
-	Requests    []GivenRequest
+	// List has the requests that are to become routes, and Port is theirs, or 0. QuotedNames are their variables in single quotes.
+	List        []manifest.Request
 	Port        int
 	QuotedNames []string
-	// List has the requests that are to become routes, and then the draft has no order.
-	List []manifest.Request
-	// HasTriedOrder keeps the requests from going back and forth between an order and routes.
-	HasTriedOrder bool
-	survey        SurveyOptions
+	// typed also has those that go to another port.
+	typed  []request.Parsed
+	survey SurveyOptions
 	// Plan is what the routes of an OpenAPI document have shown. It is zero if the requests come from elsewhere.
 	Plan survey.Plan
 }
@@ -141,30 +137,27 @@ func (svc *Service) Prepare(isolates bool) {
 	svc.ApplyEnv()
 }
 
-// Target returns the draft as a target that can be watched. The keys that watching will find get stand-ins, which a live
-// trial does not use.
+// Target returns the draft as a target that can be watched, as the trials of its routes will see it.
 func (svc *Service) Target() (targets.Target, error) {
-	svc.ApplyEnv()
-	d := draft.Draft{Manifest: svc.Draft.Manifest}
-	m := &d.Manifest
-	AddStandIns(m)
-	if m.Setup, m.Operations = nil, nil; len(m.App.Place) > 0 || !svc.hasOrder() {
-		m.App.Place = []manifest.Request{{HTTP: "POST /{{.Order}}"}}
-	}
-	t, err := manifest.Parse("the manifest", d.Render(""), manifest.Folder(svc.Dir), nil)
-	if t.Dir = svc.Dir; svc.hasOrder() {
-		t.App.Place = svc.Draft.Manifest.App.Place
-	}
+	m := svc.finishedSoFar()
+	m.Setup = nil // its variables get their rules while it runs
+	t, err := svc.targetWith(manifest.WithOnlyRoutes(m), manifest.Requests{Send: []manifest.Request{{HTTP: "POST /"}}})
 	manifest.ChangeConsumers(&t.Manifest, func(_ string, c *manifest.Consumer) { // its first start is the one to watch
-		if c.Ready.Subscribed = false; c.Database != nil {
+		c.Ready.Subscribed = false
+		if c.Database != nil {
 			c.Database.Schema.ByConsumer = false
 		}
 	})
 	if svc.WatchesSchemaStep() {
 		t.Schema.ByApp = false
 	}
-	svc.shareSecrets(&t)
-	return t, err
+	t.Requests = &manifest.Requests{}
+	return manifest.WithoutOrders(t), err
+}
+
+func (svc *Service) finishedSoFar() manifest.Manifest {
+	svc.ApplyEnv()
+	return svc.Draft.Manifest
 }
 
 // UsualPort is the one that most services have in development.
@@ -200,22 +193,7 @@ func (svc *Service) certainKind() brokers.Kind {
 	return svc.Destination().Kind
 }
 
-// AddStandIns sets the keys that watching will find, and that a live trial does not use.
-func AddStandIns(m *manifest.Manifest) {
-	if m.Committed, m.Handlers = cmp.Or(m.Committed, "SELECT 1"), nil; brokers.Of(m.Broker.Kind).IsAbsent {
-		m.Handlers = &manifest.Handlers{Names: []string{"unknown"}, Applied: "SELECT 1, 1, 1 LIMIT 0"}
-	} else {
-		m.Event.Order, m.Event.ID = cmp.Or(m.Event.Order, "topic"), cmp.Or(m.Event.ID, "key")
-	}
-	manifest.ChangeConsumers(m, func(key string, c *manifest.Consumer) {
-		c.Names, c.Applied, c.Effects, c.EffectsByType = []string{key}, "SELECT 1, 1, 1 LIMIT 0", nil, nil
-	})
-}
-
 // Destination describes the kind of the first destination.
 func (svc *Service) Destination() brokers.Descriptor {
 	return brokers.Of(svc.Draft.Manifest.Broker.Kind)
 }
-
-// KeepPresumed follows a start that has worked. The failure of a further process says nothing against what that start had.
-func (svc *Service) KeepPresumed() { svc.IsSchemaPresumed, svc.AreAddressesPresumed = false, false }

@@ -40,15 +40,15 @@ func (sup *Supplier) adapt(ctx context.Context, f *watch.Findings) (why string, 
 		sup.createsTopicsLate = true
 		return "The service was stopped for a missing topic, which it then created.", nil
 	}
-	if why := sup.adaptDestinations(f); why != "" || f.Failure == nil {
-		return why, nil
+	if f.Failure == nil {
+		return "", nil
 	}
 	return sup.adaptToFailure(ctx, f)
 }
 
 // adaptToStores is the part of [Supplier.adapt] for the broker and the caches.
 func (sup *Supplier) adaptToStores(f *watch.Findings) (why string) {
-	a, isRefused := sup.refusedDestination(f.Attempts, false)
+	a, isRefused := sup.refusedBroker(f.Attempts)
 	if !isRefused {
 		return sup.adaptToCache(f)
 	}
@@ -59,7 +59,7 @@ func (sup *Supplier) adaptToStores(f *watch.Findings) (why string) {
 
 // AddStore gives the draft the broker or the cache that a connection lacks, while the service runs. It returns what was seen, or "".
 func (sup *Supplier) AddStore(attempts []isolate.Attempt) (why string) {
-	_, isOtherBroker := sup.refusedDestination(attempts, false)
+	_, isOtherBroker := sup.refusedBroker(attempts)
 	if _, lacksCache := sup.refusedCache(attempts); !isOtherBroker && !lacksCache {
 		return ""
 	}
@@ -68,12 +68,6 @@ func (sup *Supplier) AddStore(attempts []isolate.Attempt) (why string) {
 
 // adaptToFailure is [Supplier.adapt] for a service that has failed although it had every server that it asked for.
 func (sup *Supplier) adaptToFailure(ctx context.Context, f *watch.Findings) (why string, err error) {
-	if f.SharesSubscription && sup.TriedConsumer != "" { // it competes with another process, which no setting changes
-		return "", nil
-	}
-	if f.BlurredGuest != "" {
-		return sup.watchGuestAgain(), nil
-	}
 	if f.HasRelayFinished {
 		sup.AssumePeriod()
 		return "The relay has exited with status 0, so outboxtest runs it as a scheduler would.", nil
@@ -87,32 +81,31 @@ func (sup *Supplier) adaptToFailure(ctx context.Context, f *watch.Findings) (why
 	if why, isCause := sup.tryNextConsumerSchema(f); isCause {
 		return why, nil
 	}
-	if len(f.LikelyTopics) > 0 {
-		broker := &sup.Draft.Manifest.Broker
-		broker.Topics = append(broker.Topics, f.LikelyTopics...)
-		why = "The service asked for the list of topics and published nothing. Its rows or its settings name " + strings.Join(f.LikelyTopics, ", ") + "."
-		sup.Draft.Note(service.Topic.Key(), "%s", why)
-		return why, nil
-	}
-	if why := sup.whyEventsMayNeedTLS(f); why != "" {
+	if why := sup.whyEventsMayNeedTLS(f); why != "" && f.HasPublisherFailedAtWork {
 		return sup.OfferTLS(why), nil
-	}
-	if why := sup.tryFinalDestination(f); why != "" {
-		return why, nil
-	}
-	if sup.hasNoEffectAsDeployed(f) && !f.LacksTables {
-		return "", nil
 	}
 	if why := sup.tryMoreVariables(f); why != "" {
 		return why, nil
 	}
-	switch {
-	case f.LacksTables || f.Failure.Step == diagnosis.Schema && !sup.IsGiven(service.Schema.Key()):
+	if f.LacksTables || f.Failure.Step == diagnosis.Schema && !sup.IsGiven(service.Schema.Key()) {
 		return sup.tryNextSchema(ctx, f)
-	case f.IsUnpolled && !sup.IsGiven(service.Relay.Key()):
-		return sup.TryNextRelay(), nil
 	}
-	return sup.tryOtherProcess(f), nil
+	return sup.tryNextStart(f, diagnosis.App), nil
+}
+
+// AdaptToSilence is for a service that works, and has sent nothing. It returns why the service is started again, or "".
+func (sup *Supplier) AdaptToSilence(f *watch.Findings) (why string) {
+	if len(f.LikelyTopics) > 0 && !sup.IsGiven(service.Topic.Key()) {
+		broker := &sup.Draft.Manifest.Broker
+		broker.Topics = append(broker.Topics, f.LikelyTopics...)
+		why = "The service asked for the list of topics and published nothing. Its rows or its settings name " + strings.Join(f.LikelyTopics, ", ") + "."
+		sup.Draft.Note(service.Topic.Key(), "%s", why)
+		return why
+	}
+	if why := sup.whyEventsMayNeedTLS(f); why != "" {
+		return sup.OfferTLS(why)
+	}
+	return ""
 }
 
 // tryMoreVariables adds the variables that a failed service may lack, the likeliest first.
@@ -137,9 +130,7 @@ func (sup *Supplier) mayLackVariables(f *watch.Findings) bool {
 	if isSQLFileWrong || mayNeedOtherSchema {
 		return false
 	}
-	// A process that connects only when it has work fails later than at its start.
-	mayConnectLate := step == diagnosis.Event && (!f.IsUnpolled || !m.Relay.InApp)
-	return slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase || mayConnectLate
+	return slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase || f.HasPublisherFailedAtWork // it may connect only when it has work
 }
 
 // ShouldRestart reports whether [Supplier.adapt] would change something even if the service has not failed yet.
@@ -147,7 +138,7 @@ func (sup *Supplier) ShouldRestart(attempts []isolate.Attempt, uses brokerkey.Us
 	if sup.hasDeclinedGreeting(attempts) || sup.serverInTLS(attempts) != "" {
 		return true
 	}
-	_, isOtherBroker := sup.refusedDestination(attempts, false)
+	_, isOtherBroker := sup.refusedBroker(attempts)
 	_, lacksCache := sup.refusedCache(attempts)
 	_, isOtherDatabase := sup.refusedDatabase(attempts)
 	lacksServer := isOtherDatabase || isOtherBroker || lacksCache
@@ -198,11 +189,6 @@ func (sup *Supplier) tryNextSchema(ctx context.Context, f *watch.Findings) (why 
 		return "", nil
 	}
 	return sup.AskFor(ctx, service.Schema)
-}
-
-// hasRelayToTry reports whether nothing has polled the outbox, and the folder suggests another process that may.
-func (sup *Supplier) hasRelayToTry(f *watch.Findings) bool {
-	return f.IsUnpolled && len(sup.UntriedRelays) > 0 && !sup.IsGiven(service.Relay.Key())
 }
 
 // AskFor asks the user for a part. It returns why the service is started again, or "" without an answer.

@@ -67,10 +67,7 @@ func (sup *Supplier) tryNextConsumerSchema(f *watch.Findings) (why string, isCau
 // TakeConsumers puts what was seen of each consumer program into the draft.
 func (sup *Supplier) TakeConsumers(f *watch.Findings) {
 	manifest.ChangeConsumers(&sup.Draft.Manifest, func(key string, c *manifest.Consumer) {
-		effects, found := f.EffectsByProgram[key], cmp.Or(f.Consumers[key], &watch.ConsumerFindings{})
-		if c.Effects, c.EffectsByType = effects.Footprint.Lines(); effects.Why != "" {
-			sup.Draft.Note(service.EffectsKey(key), "%s", effects.Why)
-		}
+		found := cmp.Or(f.Consumers[key], &watch.ConsumerFindings{})
 		if found.HasCreatedTables && len(c.Database.Schema.Run) == 0 && !sup.IsGiven(service.DatabaseKey(key)) {
 			c.Database.Schema.ByConsumer = true
 		}
@@ -78,7 +75,7 @@ func (sup *Supplier) TakeConsumers(f *watch.Findings) {
 			return
 		}
 		c.Ready = manifest.Ready{Subscribed: true}
-		sup.Draft.Note(draft.Key(key+".ready"), "The consumer asked for messages %v after its start. Orders wait for that.", found.TimeToSubscribe.Round(watch.PollInterval))
+		sup.Draft.Note(draft.Key(key+".ready"), "The consumer asked for messages %v after its start. Requests wait for that.", found.TimeToSubscribe.Round(watch.PollInterval))
 		// Several trials start at the same time, and slow each other down.
 		if needed := 4 * found.TimeToSubscribe; needed > c.StartBudget() {
 			c.ReadyWithin = 10 * math.Ceil(float64(needed)/float64(10*time.Second))

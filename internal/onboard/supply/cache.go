@@ -19,18 +19,12 @@ import (
 
 // adaptToCache is the part of [Supplier.adapt] for such a server.
 func (sup *Supplier) adaptToCache(f *watch.Findings) (why string) {
-	if why := sup.restoreCache(f); why != "" {
-		return why
-	}
 	if sup.IsCacheOnTrial() && hasMigrationMissedCache(f) {
 		sup.Draft.Manifest.Broker = manifest.Broker{Topics: sup.Draft.Manifest.Broker.Topics}
 		delete(sup.Draft.Notes, service.Broker.Key())
 	}
 	a, isRefused := sup.refusedCache(f.Attempts)
 	if !isRefused {
-		if sup.IsCacheOnTrial() && f.Failure != nil {
-			return sup.tryFinalDestination(f)
-		}
 		return ""
 	}
 	sup.Caches = append(sup.Caches, a)

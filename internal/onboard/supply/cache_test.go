@@ -7,7 +7,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
-	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 )
@@ -21,9 +20,8 @@ func TestRedisIsTheDestinationOrASideService(t *testing.T) {
 	refused, used := isolate.Attempt{Port: 6379, Protocol: "redis"}, isolate.Attempt{Port: 6379, Protocol: "redis", LedTo: isolate.LedToBroker}
 	spoke := func(attempts ...isolate.Attempt) *watch.Findings { return &watch.Findings{Attempts: attempts} }
 	failed := func(step string, attempts ...isolate.Attempt) *watch.Findings {
-		return &watch.Findings{Failure: &diagnosis.Failure{Step: step}, HasReachedDatabase: true, Keys: infer.Keys{Handlers: mailForEachOrder()}, Attempts: attempts}
+		return &watch.Findings{Failure: &diagnosis.Failure{Step: step}, HasReachedDatabase: true, Attempts: attempts}
 	}
-	hook := isolate.Attempt{Host: "hooks", Port: 80, Protocol: "http"}
 	for name, c := range map[string]struct {
 		libraries string
 		starts    []*watch.Findings
@@ -33,19 +31,12 @@ func TestRedisIsTheDestinationOrASideService(t *testing.T) {
 		"Celery brings amqp along": {"amqp==5.3.1", []*watch.Findings{spoke(refused)}, "redis"},
 		"beside a broker":          {"", []*watch.Findings{spoke(refused, isolate.Attempt{Protocol: "nats", LedTo: isolate.LedToBroker})}, ""},
 		"a broker is dialed later": {"", []*watch.Findings{spoke(refused), spoke(used, isolate.Attempt{Protocol: "kafka"})}, "kafka"},
-		"no event, and a webhook":  {"", []*watch.Findings{spoke(refused), failed(diagnosis.Event, used, isolate.Attempt{Protocol: "http"})}, "http"},
-		"no event, and handlers":   {"", []*watch.Findings{spoke(refused), failed(diagnosis.Event, used)}, "none"},
-		"a further webhook":        {"", []*watch.Findings{spoke(refused), spoke(used, hook), failed(diagnosis.Event, used), failed(diagnosis.Event, used, hook)}, "http"},
 		"the files name a broker":  {"pika", []*watch.Findings{spoke(refused)}, "rabbitmq"},
-		"that broker is not used":  {"pika", []*watch.Findings{spoke(refused), failed(diagnosis.Event)}, "redis"},
 		"a migration needs it":     {"", []*watch.Findings{spoke(refused), failed(diagnosis.Schema, refused)}, ""},
 	} {
 		in := preparedInit(t, true, map[string]string{"requirements.txt": c.libraries})
 		for _, f := range c.starts {
 			adapted(t, in, f)
-			if in.Destination().IsAbsent && len(in.Draft.Manifest.Destinations) > 0 {
-				t.Errorf("%s: there are further destinations without a first one", name)
-			}
 		}
 		if m := in.Draft.Manifest; m.Broker.Kind != c.kind || (len(m.Services) == 0) != (c.kind == "redis") {
 			t.Errorf("%s: the kind is %q, want %q; the side services are %v", name, m.Broker.Kind, c.kind, m.Services)

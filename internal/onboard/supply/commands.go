@@ -12,15 +12,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-// watchGuestAgain changes no setting, because chance decides whether a delivery overtakes the answer to its publish.
-func (sup *Supplier) watchGuestAgain() (why string) {
-	const maxStarts = 3
-	if sup.blurredStarts++; sup.blurredStarts >= maxStarts {
-		return ""
-	}
-	return "The consumer and the relay worked at the same time. Another start may show them apart."
-}
-
 // portTemplatePattern matches what would have another value with another port.
 var portTemplatePattern = lazyregexp.New(`\{\{\s*\.Port\b`)
 
@@ -59,11 +50,11 @@ type failedStart struct {
 	schema hints.Schema
 }
 
-// tryNextStart replaces a proposed command that does not start. If none starts, it returns to the first and to its
+// tryNextStart replaces a proposed command that has failed at the given step. If none starts, it returns to the first and to its
 // failure, which is the one that the user can fix.
-func (sup *Supplier) tryNextStart(f *watch.Findings) (why string) {
+func (sup *Supplier) tryNextStart(f *watch.Findings, step string) (why string) {
 	m, starts := &sup.Draft.Manifest, sup.Folder.Starts
-	if isSettled := sup.IsGiven(service.Start.Key()) || sup.isFork; isSettled || !m.Isolate || len(starts) < 2 {
+	if hasChoice := !sup.IsGiven(service.Start.Key()) && m.Isolate && len(starts) > 1; !hasChoice || f.Failure.Step != step {
 		return ""
 	}
 	if sup.failedStartCount++; sup.failedStartCount == 1 {
@@ -85,23 +76,10 @@ func (sup *Supplier) tryNextStart(f *watch.Findings) (why string) {
 	return ""
 }
 
-// tryOtherProcess replaces the proposed process that has failed.
-func (sup *Supplier) tryOtherProcess(f *watch.Findings) (why string) {
-	hasRelayFailed := f.Failure.Step == diagnosis.Relay || f.FailedProgram == manifest.RoleRelay
-	switch {
-	case hasRelayFailed && f.HasRelayPublished: // it is the relay, and its end is the finding
-	case hasRelayFailed && !sup.IsGiven(service.Relay.Key()) && len(sup.UntriedRelays) > 0:
-		return sup.TryNextRelay()
-	case f.Failure.Step == diagnosis.App:
-		return sup.tryNextStart(f)
-	}
-	return ""
-}
-
 // adaptToFailedBuild first does without the rebuilds, which only save time.
 func (sup *Supplier) adaptToFailedBuild(f *watch.Findings) (why string) {
 	if !sup.DropRebuilds() {
-		return sup.tryNextStart(f)
+		return sup.tryNextStart(f, diagnosis.Build)
 	}
 	return "A build step failed, so your Go binaries run as they are."
 }

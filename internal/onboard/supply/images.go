@@ -15,7 +15,7 @@ type Lack struct {
 	DatabaseImage string
 }
 
-// ErrStartOver ends [orders.Search.Watch] when [Supplier.StartsOver] has returned true.
+// ErrStartOver ends a recording when [Supplier.StartsOver] has returned true.
 var ErrStartOver = errors.New("init starts over with an image")
 
 var (
@@ -26,7 +26,7 @@ var (
 
 // shouldStartOver reports whether a start has failed for the lack of something that an image has, and the caller will use that image.
 func (sup *Supplier) shouldStartOver(f *watch.Findings) bool {
-	if f.Failure == nil || sup.StartsOver == nil || sup.isFork {
+	if sup.StartsOver == nil {
 		return false
 	}
 	log := f.Failure.What + "\n" + strings.Join(f.Failure.Evidence, "\n")

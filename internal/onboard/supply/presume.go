@@ -3,7 +3,6 @@ package supply
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
@@ -13,7 +12,7 @@ import (
 
 // Revise is [Supplier.adapt], and may also take back what was presumed.
 func (sup *Supplier) Revise(ctx context.Context, f *watch.Findings) (why string, err error) {
-	if why := cmp.Or(sup.SettleDotenv(f), sup.withdrawSchema(f), sup.distrustSkippedWait(f)); why != "" {
+	if why := cmp.Or(sup.SettleDotenv(f), sup.withdrawSchema(f)); why != "" {
 		return why, nil
 	}
 	if sup.WatchesSchemaStep() && f.Failure != nil && f.HasMissedTable {
@@ -22,12 +21,6 @@ func (sup *Supplier) Revise(ctx context.Context, f *watch.Findings) (why string,
 	}
 	if why, err = sup.adapt(ctx, f); why != "" || err != nil {
 		return why, err
-	}
-	if f.FailsOnEvents(f.FailedProgram) {
-		sup.SuggestRealAnswer(f)
-	}
-	if why := sup.withdrawAddresses(f); why != "" || sup.isFork && f.Failure != nil { // a process that is only tried may fail
-		return why, nil
 	}
 	return sup.LeaveDotenv(f.DotenvReaders, f.Failure != nil), nil
 }
@@ -41,19 +34,6 @@ func (sup *Supplier) withdrawSchema(f *watch.Findings) (why string) {
 	}
 	sup.ChooseSchema()
 	return "The service may create its own tables, so it gets an empty database."
-}
-
-// withdrawAddresses is the last thing to try for a service that does not start.
-func (sup *Supplier) withdrawAddresses(f *watch.Findings) (why string) {
-	if !sup.AreAddressesPresumed || f.Failure == nil || f.LacksTables {
-		return ""
-	}
-	isUnconnected := f.Failure.Step == diagnosis.Order && !f.HasReachedDatabase
-	if !isUnconnected && !slices.Contains([]string{diagnosis.App, diagnosis.Relay}, f.Failure.Step) {
-		return ""
-	}
-	sup.DropExample()
-	return "The service may work without the variables of the example."
 }
 
 // SettleDotenv decides whether .env stays with the programs that read it. It returns why the service is started again, or "".

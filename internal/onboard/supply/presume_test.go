@@ -31,16 +31,6 @@ func TestAPresumedSchemaYieldsToTheServicesOwn(t *testing.T) {
 	}
 }
 
-func TestAServiceThatNeverStartsIsTriedWithoutTheExample(t *testing.T) {
-	for step, want := range map[string]int{diagnosis.App: 0, diagnosis.Order: 1} {
-		in := preparedInit(t, true, map[string]string{".env.example": "DATABASE_URL=postgres://db/shop"})
-		in.PresumeAddresses()
-		if adapted(t, in, &watch.Findings{HasReachedDatabase: true, Failure: &diagnosis.Failure{Step: step}}); len(in.FoundEnv) != want {
-			t.Errorf("after a failure of the step %s, the variables are %v", step, in.FoundEnv)
-		}
-	}
-}
-
 func TestTheAppStartsForItsSchemaAloneOnlyIfItHasMissedATable(t *testing.T) {
 	for _, hasMissed := range []bool{false, true} {
 		in := preparedInit(t, true, nil)

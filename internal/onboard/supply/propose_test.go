@@ -59,7 +59,7 @@ func TestAProposedStartThatFailsIsFollowedByTheNext(t *testing.T) {
 	in.Prepare(true)
 	var tried []string
 	var last *watch.Findings
-	for why := "first"; why != "" && len(tried) < MaxStarts; why = adapted(t, in, last) {
+	for why := "first"; why != "" && len(tried) <= maxProposedStarts; why = adapted(t, in, last) {
 		tried = append(tried, in.Draft.Manifest.App.Start[0])
 		last = &watch.Findings{Failure: &diagnosis.Failure{Step: diagnosis.App, What: tried[len(tried)-1]}}
 	}

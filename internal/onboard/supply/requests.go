@@ -12,15 +12,16 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 )
 
-// takePlan takes the requests that a survey has found, or else those of a file or of the user. It returns why the service is
-// started again, or "". A list is left to a [record.Recorder].
-func (sup *Supplier) takePlan(ctx context.Context, f *watch.Findings) (why string, _ error) {
-	if sup.Plan = *f.Plan; len(sup.Plan.Requests) == 0 {
+// TakePlan takes the requests that a survey has found, or else those of a file or of the user. It returns why the service is
+// started again, or "".
+func (sup *Supplier) TakePlan(ctx context.Context, plan survey.Plan) (why string, _ error) {
+	sup.Plan = plan
+	if len(plan.Requests) == 0 {
 		return sup.tryOtherRequests(ctx)
 	}
 	m := &sup.Draft.Manifest
-	m.Setup, sup.List = append(m.Setup, sup.Plan.Setup...), sup.Plan.Requests
-	return "", nil
+	m.Setup, sup.List = append(m.Setup, plan.Setup...), plan.Requests
+	return "The requests that have worked are sent to a new service.", nil
 }
 
 // tryOtherRequests follows a survey in which no route has worked.
@@ -36,8 +37,7 @@ func (sup *Supplier) tryOtherRequests(ctx context.Context) (why string, _ error)
 		err := sup.ParseRecording(filepath.Join(sup.Dir, name))
 		if err == nil {
 			sup.Plan = survey.Plan{}
-			sup.Tell(service.LabelRetry, name+" has requests.")
-			return "", nil
+			return name + " has requests.", nil
 		}
 		sup.Tell(string(service.Requests), err.Error())
 	}
@@ -57,7 +57,7 @@ func (sup *Supplier) LearnedFlags(f *watch.Findings) (words []string) {
 		}
 	}
 	add(service.Broker, sup.hasSeenBroker, m.Broker.Kind)
-	add(service.Schema, f.Committed.Why != "" && len(m.Schema.Run) == 0, strings.Join(m.Schema.Files, " "))
+	add(service.Schema, len(f.Sent.Requests) > 0 && len(m.Schema.Run) == 0, strings.Join(m.Schema.Files, " "))
 	if sup.hasSeenDatabase {
 		words = append(words, "--database", string(sup.Database().Kind))
 	}

@@ -33,14 +33,13 @@ func (sup *Supplier) whyServerNeedsTLS(f *watch.Findings) string {
 	return ""
 }
 
-// whyEventsMayNeedTLS has the weaker signs. They count only once nothing else explains the failure.
+// whyEventsMayNeedTLS has the weaker signs. They count only for a publisher that has failed at its work, or has sent nothing.
 func (sup *Supplier) whyEventsMayNeedTLS(f *watch.Findings) string {
-	hasSentNothing := f.Failure.Step == diagnosis.Event || f.HasPublisherFailedAtWork
 	switch addrs := sup.destinationsInTLS(f.RefusedTLS, f.Attempts); {
-	case sup.Draft.Manifest.TLS, f.LacksTables, sup.hasRelayToTry(f):
+	case sup.Draft.Manifest.TLS, f.LacksTables:
 	case len(addrs) > 0:
 		return DescribeHandshake(addrs[0])
-	case f.TLSSigns.HasLeftAtGreeting && hasSentNothing && !f.IsUnpolled:
+	case f.TLSSigns.HasAsked, f.TLSSigns.HasLeftAtGreeting:
 		return "The service connected to " + sup.Destination().Noun.The() + ", which offered no TLS, and sent no event."
 	}
 	return ""

@@ -21,24 +21,39 @@ func TestARefusedTLSHandshakeIsNamedUnlessABrokerIsUsed(t *testing.T) {
 
 func TestTLSIsSettledOnlyForAServiceThatNeedsIt(t *testing.T) {
 	https := []isolate.Attempt{{Host: "api", Port: 443, Protocol: isolate.ProtocolTLS}}
-	noEvent, refused := &diagnosis.Failure{Step: diagnosis.Event}, []string{"api:443"}
+	crash, refused := &diagnosis.Failure{Step: diagnosis.Relay}, []string{"api:443"}
 	for name, c := range map[string]struct {
 		found watch.Findings
 		want  bool
 	}{
 		"a broker in TLS":                   {watch.Findings{Attempts: []isolate.Attempt{{Host: "mq", Port: 5671, Protocol: isolate.ProtocolTLS}}}, true},
-		"HTTPS and no event":                {watch.Findings{Attempts: https, Failure: noEvent, RefusedTLS: refused}, true},
+		"HTTPS and a crash":                 {watch.Findings{Attempts: https, Failure: crash, HasPublisherFailedAtWork: true, RefusedTLS: refused}, true},
 		"HTTPS of a service that works":     {watch.Findings{Attempts: https}, false},
-		"HTTPS beside a broker":             {watch.Findings{Attempts: append(https, isolate.Attempt{Protocol: "nats", LedTo: isolate.LedToBroker}), Failure: noEvent, RefusedTLS: refused}, false},
-		"a declined request, and a failure": {watch.Findings{Failure: noEvent, TLSSigns: diagnosis.TLSSigns{HasAsked: true}}, true},
+		"HTTPS beside a broker":             {watch.Findings{Attempts: append(https, isolate.Attempt{Protocol: "nats", LedTo: isolate.LedToBroker}), Failure: crash, HasPublisherFailedAtWork: true, RefusedTLS: refused}, false},
+		"a declined request, and a failure": {watch.Findings{Failure: crash, TLSSigns: diagnosis.TLSSigns{HasAsked: true}}, true},
 		"a declined request alone":          {watch.Findings{TLSSigns: diagnosis.TLSSigns{HasAsked: true}}, false},
 		"a migration's error":               {watch.Findings{Failure: &diagnosis.Failure{Step: diagnosis.Schema, What: "server does not support SSL"}}, true},
 		"a build's error":                   {watch.Findings{Failure: &diagnosis.Failure{Step: diagnosis.Build, What: "TLS handshake timeout"}}, false},
 	} {
 		in := preparedInit(t, true, nil)
 		_, err := in.adapt(t.Context(), &c.found)
-		if isSettled := in.Draft.Manifest.TLS && !in.IsTLSOnTrial; err != nil || isSettled != c.want {
+		if isSettled := in.Draft.Manifest.TLS; err != nil || isSettled != c.want {
 			t.Errorf("%s: tls is settled: %v (%v)", name, isSettled, err)
+		}
+	}
+}
+
+func TestASilentServiceStartsAgainOnlyForASign(t *testing.T) {
+	for name, c := range map[string]struct {
+		found watch.Findings
+		want  string
+	}{
+		"it has left at the greeting": {watch.Findings{TLSSigns: diagnosis.TLSSigns{HasLeftAtGreeting: true}}, "offered no TLS"},
+		"its rows name a topic":       {watch.Findings{LikelyTopics: []string{"orders"}}, "name orders"},
+		"it only runs jobs":           {},
+	} {
+		if why := preparedInit(t, true, nil).AdaptToSilence(&c.found); !strings.Contains(why, c.want) || (why == "") != (c.want == "") {
+			t.Errorf("%s: got %q", name, why)
 		}
 	}
 }

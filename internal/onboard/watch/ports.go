@@ -29,7 +29,8 @@ func otherPort(given string, listening []int) int {
 
 // otherPortOf is 0 for an instance that nobody calls at its port.
 func (w *Watcher) otherPortOf(in *target.Instance) int {
-	takesRequests := in.ID.Is(faults.App) && slices.ContainsFunc(w.Target.App.Place, func(r manifest.Request) bool { return r.Kind() != manifest.RequestCommand })
+	needsPort := func(r manifest.Request) bool { return r.Kind() != manifest.RequestCommand }
+	takesRequests := in.ID.Is(faults.App) && (w.List == nil || slices.ContainsFunc(w.List, needsPort))
 	if isProbed := in.ReadyRule.Port || in.ReadyRule.Get != ""; !isProbed && !takesRequests {
 		return 0
 	}
@@ -57,7 +58,7 @@ func (w *Watcher) startApp(ctx context.Context) error {
 	var start sync.WaitGroup
 	defer start.Wait()
 	defer giveUp()
-	started, app := make(chan error, 1), w.Live.Instances.Get(faults.App.Instance(0))
+	started, app := make(chan error, 1), w.app()
 	start.Go(func() { started <- w.Live.Start(starting, faults.App) })
 	for seenAt, isReady := (time.Time{}), false; ; {
 		select {
@@ -80,7 +81,7 @@ func (w *Watcher) startApp(ctx context.Context) error {
 		case isNew && !w.IsPortGuessed:
 			w.OnProgress(fmt.Sprintf("the service listens on port %d, but not yet on %s; if that stays so, init takes %[1]d", port, app.Addresses.Port))
 		case mayOpenAnother, !w.IsPortGuessed && !isReady:
-		case w.TakePort != nil && w.TakePort(port):
+		case w.TakePort(port):
 			w.Live.Instances.UseAppPort(port)
 			if w.Target.App.Port = port; isReady {
 				return nil

@@ -4,80 +4,86 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
+	"strings"
 
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // This file sends a list of requests once, and keeps those that work as the value of requests.send.
 
-// sentList is what has become of a list.
-type sentList struct {
-	accepted []sentRequest
-	// LeftOut has a sentence for each other request.
-	LeftOut []string
+// SentList is what has become of a list.
+type SentList struct {
+	// Requests have worked, and LeftOut has a sentence for each other request.
+	Requests []manifest.Request
+	LeftOut  []string
+	// HasRows means that one of them has committed something. Redirect describes the last answer that was one.
+	HasRows  bool
+	Redirect string
 }
 
-// sentRequest is a request that has worked.
-type sentRequest struct {
-	exchange
-	// index is the position in the list for which it was sent.
-	index   int
-	hasRows bool
-}
-
-func (l sentList) Requests() []manifest.Request {
-	var requests []*manifest.Request
-	for _, s := range l.accepted {
-		requests = append(requests, s.request)
-	}
-	dropUnusedRules(requests)
-	return plainRequests(requests)
-}
+// maxTriedFields limits the requests that are sent to find new values, because stock or credit may run out.
+const maxTriedFields = 8
 
 // listSender holds the state of one call of [Watcher.SendList].
 type listSender struct {
 	*Watcher
-	sentList
-	answers trackedOrder
-	// index is the position in the list, and sampleCount the last argument of [request.WithSamples].
-	index, sampleCount int
+	sender   Sender
+	accepted []exchange
+	// hasRows says for each accepted request whether it has committed something.
+	hasRows []bool
+	// sampleCount is the last argument of [request.WithSamples].
+	sampleCount int
 }
 
-// SendList calls afterEach between the requests. It returns the first refusal if the service has committed nothing, or lacks a table.
-func (w *Watcher) SendList(ctx context.Context, afterEach func()) error {
+// Sender calls send, which returns the request with what it accepts as an answer, and how it has failed, or "".
+type Sender func(r manifest.Request, send func() (_ manifest.Request, failure string))
+
+// SendList sends each request through the sender. It returns the first refusal if the service has committed nothing, or lacks a table.
+func (w *Watcher) SendList(ctx context.Context, sender Sender) error {
 	w.OnProgress(fmt.Sprintf("sending the requests (%d)", len(w.List)))
-	s := &listSender{Watcher: w, sampleCount: 1, answers: *w.newOrder()}
+	s, sent := &listSender{Watcher: w, sender: sender, sampleCount: 1}, &w.Found.Sent
 	var firstRefusal error
-	for i, r := range w.List {
-		s.index = i
+	for _, r := range w.List {
 		refusal, err := s.sendNext(ctx, r)
-		if afterEach(); err != nil {
+		if err != nil {
 			return err
 		}
 		if refusal != nil {
-			firstRefusal, s.LeftOut = cmp.Or[error](firstRefusal, refusal), append(s.LeftOut, r.Name()+": "+describeRefusal(refusal)+".")
+			firstRefusal, sent.LeftOut = cmp.Or[error](firstRefusal, refusal), append(sent.LeftOut, r.Name()+": "+describeRefusal(refusal)+".")
 		}
 	}
-	w.Found.Sent = s.sentList
+	sent.Requests, sent.HasRows = withoutUnusedRules(s.accepted), slices.Contains(s.hasRows, true)
 	lacksTable := false
 	w.traffic.withLock(func() { lacksTable = w.traffic.missingTableError != "" })
-	if lacksTable || !slices.ContainsFunc(s.accepted, func(r sentRequest) bool { return r.hasRows }) {
+	if lacksTable || !sent.HasRows {
 		return firstRefusal
 	}
 	return nil
+}
+
+// describeRefusal returns what the app did, and the fix if there is one.
+func describeRefusal(e *target.TargetError) string {
+	text := e.What
+	if e.Instance != "" {
+		text = "the service " + text
+	}
+	return strings.TrimSuffix(text+"; "+e.Mend, "; ")
 }
 
 // sendNext returns the refusal of the request as it stands in the list, if nothing has made it work.
 func (s *listSender) sendNext(ctx context.Context, r manifest.Request) (refusal *target.TargetError, err error) {
 	r = request.WithSamples(r, 1)
 	s.bindVersions(r)
-	if refusal = s.bindVariables(&r, s.answers.exchanges); refusal != nil {
-		return refusal, nil
+	if unbound := s.bindVariables(&r, s.accepted); unbound != nil {
+		return unbound, nil
 	}
 	if refusal, err = s.sendOne(ctx, r); refusal == nil || err != nil {
 		return nil, err
@@ -93,26 +99,85 @@ func (s *listSender) sendNext(ctx context.Context, r manifest.Request) (refusal 
 	return refusal, err
 }
 
-func (s *listSender) sendOne(ctx context.Context, r manifest.Request) (*target.TargetError, error) {
-	refusal, err := s.send(ctx, &s.answers, []*manifest.Request{&r})
-	if refusal != nil || err != nil {
-		return refusal, err
-	}
-	step := s.answers.Steps[len(s.answers.Steps)-1]
-	s.accepted = append(s.accepted, sentRequest{s.answers.exchanges[len(s.accepted)], s.index, step.Answered > step.Start || step.IsAcceptedForLater})
-	return nil, wait.Sleep(ctx, PollInterval) // a run also lets the workers go on between two requests
+// mayHaveMetOldRow reports whether the last request may have failed because the dump has its row. Services answer that with
+// all kinds of status, so only those are ruled out that are about the login or the route.
+func (s *listSender) mayHaveMetOldRow() bool {
+	others := []int{0, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusUnsupportedMediaType, http.StatusTooManyRequests}
+	return !slices.Contains(others, s.lastReply.Status) && s.mayHaveOldRows()
 }
 
-// sendWithNewValues changes as few fields as it takes.
+func (s *listSender) sendOne(ctx context.Context, r manifest.Request) (*target.TargetError, error) {
+	begin, plain := s.Live.Elapsed(), request.WithSaved(r, valuesOf(slices.Concat(s.setupExchanges, s.accepted)))
+	plain.Save, plain.ID = nil, ""
+	var a target.Answer
+	var err error
+	s.sender(plain, func() (manifest.Request, string) {
+		a, err = s.send(ctx, plain)
+		a = acceptRedirect(&r, a)
+		r.Success = cmp.Or(r.Success, request.SuccessRule(a.Response.Body)) // many services answer 200 after an error too
+		return r, a.Reason
+	})
+	if err := cmp.Or(err, ctx.Err()); err != nil {
+		return nil, err
+	}
+	if a.Response.Status/100 == 3 {
+		s.Found.Sent.Redirect = a.Status
+	}
+	if a.Outcome != properties.OK {
+		a.TargetError.What = strings.ReplaceAll(a.TargetError.What, plain.Name(), r.Name()) // the values may be secrets
+		return a.TargetError, nil
+	}
+	changes, err := s.ChangesSince(ctx, begin)
+	s.accepted = append(s.accepted, exchange{&r, request.Answer{Request: r.Name(), Message: messageOf(a)}})
+	s.hasRows = append(s.hasRows, len(changes) > 0 || a.Response.Status == http.StatusAccepted)
+	return nil, cmp.Or(err, wait.Sleep(ctx, PollInterval)) // a run also lets the workers go on between two requests
+}
+
+// send sends a request that uses no saved value. An answer that is not ok has a TargetError.
+func (w *Watcher) send(ctx context.Context, r manifest.Request) (target.Answer, error) {
+	if err := w.Live.Instances.UsePlace([]manifest.Request{r}); err != nil {
+		return target.Answer{}, err
+	}
+	a := w.Live.Place(ctx, scenario.Order{Order: "o1", Customer: "c1"})
+	w.lastReply = Reply{Status: a.Response.Status}
+	if a.Outcome != properties.OK && a.TargetError == nil {
+		a.TargetError = w.app().NewError(target.StageOrder, "refused a request: "+a.Reason, "")
+	}
+	return a, cmp.Or(ctx.Err(), w.Live.Err())
+}
+
+func messageOf(a target.Answer) manifest.Message {
+	return manifest.Message{Header: a.Response.Header, Body: a.Response.Body}
+}
+
+// sendWithNewValues changes as few fields as it takes. An idempotency key is always new.
 func (s *listSender) sendWithNewValues(ctx context.Context, r manifest.Request) (hasWorked bool, _ error) {
-	always, fields := splitFields(r)
-	for _, fresh := range combinations(fields[:min(len(fields), maxTriedFields)]) {
+	keys := lists.Keep(request.Fields(r), func(f request.Field) bool { return f.IsIdempotencyKey })
+	others := lists.Keep(request.Fields(r), func(f request.Field) bool { return !f.IsIdempotencyKey })
+	for _, fresh := range combinations(others[:min(len(others), maxTriedFields)]) {
 		s.sampleCount++
-		if refusal, err := s.sendOne(ctx, request.WithSamples(request.WithFresh(r, slices.Concat(always, fresh)...), s.sampleCount)); refusal == nil || err != nil {
+		if refusal, err := s.sendOne(ctx, request.WithSamples(request.WithFresh(r, slices.Concat(keys, fresh)...), s.sampleCount)); refusal == nil || err != nil {
 			return err == nil, err
 		}
 	}
 	return false, nil
+}
+
+// combinations lists the sets of fields that get new values: none, each one, each pair, and then ever more of the likeliest.
+func combinations(fields []request.Field) [][]request.Field {
+	sets := [][]request.Field{nil}
+	for _, f := range fields {
+		sets = append(sets, []request.Field{f})
+	}
+	for i, f := range fields {
+		for _, other := range fields[i+1:] {
+			sets = append(sets, []request.Field{f, other})
+		}
+	}
+	for n := 3; n <= len(fields); n++ {
+		sets = append(sets, fields[:n])
+	}
+	return sets
 }
 
 // sendForNewSubject repeats the write whose id the request uses, and then the request. A file or a document lists both the payment and
@@ -133,7 +198,7 @@ func (s *listSender) sendForNewSubject(ctx context.Context, r manifest.Request) 
 	}
 	refusal, err := s.sendOne(ctx, r)
 	if refusal != nil {
-		s.accepted, s.answers.exchanges = s.accepted[:count], s.answers.exchanges[:count]
+		s.accepted, s.hasRows = s.accepted[:count], s.hasRows[:count]
 	}
 	return refusal == nil, err
 }
@@ -142,7 +207,7 @@ func (s *listSender) sendForNewSubject(ctx context.Context, r manifest.Request) 
 func (s *listSender) creationFor(r manifest.Request) (_ manifest.Request, isFound bool) {
 	names := slices.DeleteFunc(manifest.SavedNamesIn(r.HTTP+r.Body), request.IsVersionName)
 	for i, earlier := range slices.Backward(s.accepted) {
-		if earlier.hasRows && slices.ContainsFunc(names, func(name string) bool { return earlier.request.Save[name] != "" }) {
+		if s.hasRows[i] && slices.ContainsFunc(names, func(name string) bool { return earlier.request.Save[name] != "" }) {
 			return *earlier.request, i < len(s.accepted)-1
 		}
 	}
@@ -153,7 +218,7 @@ func (s *listSender) creationFor(r manifest.Request) (_ manifest.Request, isFoun
 func (s *listSender) bindVersions(r manifest.Request) {
 	for _, name := range lists.Keep(request.SavedNames(r), request.IsVersionName) {
 		if !slices.ContainsFunc(s.List, func(other manifest.Request) bool { return other.Save[name] != "" }) {
-			renewVersions(s.answers.exchanges)
+			renewVersions(s.accepted)
 		}
 	}
 }

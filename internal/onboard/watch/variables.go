@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/request"
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -15,16 +15,7 @@ import (
 // exchange is a request of the manifest and an answer to it. The request gets a rule for each value that a later one uses.
 type exchange struct {
 	request *manifest.Request
-	answer  infer.Answer
-}
-
-// cloneRequests returns copies that can be given rules without changing the originals.
-func cloneRequests(requests []manifest.Request) (clones []*manifest.Request) {
-	for _, r := range requests {
-		r.Save = maps.Clone(r.Save)
-		clones = append(clones, &r)
-	}
-	return clones
+	answer  request.Answer
 }
 
 func (e exchange) save(name, rule string) {
@@ -37,7 +28,7 @@ func (e exchange) save(name, rule string) {
 // answers the last one counts.
 func (w *Watcher) bindVariables(r *manifest.Request, earlier []exchange) *target.TargetError {
 	earlier = slices.Concat(w.setupExchanges, earlier)
-	var answers []infer.Answer
+	var answers []request.Answer
 	for _, e := range earlier {
 		answers = append(answers, e.answer)
 	}
@@ -45,14 +36,14 @@ func (w *Watcher) bindVariables(r *manifest.Request, earlier []exchange) *target
 		if slices.ContainsFunc(earlier, func(e exchange) bool { return e.request.Save[name] != "" }) {
 			continue
 		}
-		switch i, field, ok := infer.SavedValue(name, answers); {
+		switch i, field, ok := request.SavedValue(name, answers); {
 		case ok:
 			earlier[i].save(name, field.Rule)
-		case slices.Contains(w.QuotedNames, name) && name != strings.ToUpper(name): // see [Watcher.runSetup]
+		case slices.Contains(w.QuotedNames, name) && name != strings.ToUpper(name): // a name in capitals is meant as a variable
 			*r = request.WithSaved(*r, map[string]string{name: "$" + name})
 		default:
 			return &target.TargetError{Stage: target.StageOrder, What: fmt.Sprintf("no earlier answer has a field that is named like $%s", name),
-				Mend: "name the variable after the field of the answer that has its value"}
+				Mend: "name the variable after the field of the answer that has its value; to load rows, give --setup an SQL file in place of a " + databases.Of(w.Target.Database.Kind).Client + " command"}
 		}
 	}
 	return nil
@@ -63,7 +54,7 @@ func renewVersions(exchanges []exchange) {
 	for i, e := range exchanges {
 		for name, rule := range e.request.Save {
 			for _, later := range exchanges[i+1:] {
-				if request.IsVersionName(name) && infer.Find(rule, later.answer.Message) != "" {
+				if request.IsVersionName(name) && request.Find(rule, later.answer.Message) != "" {
 					later.save(name, rule)
 				}
 			}
@@ -76,7 +67,7 @@ func valuesOf(exchanges []exchange) map[string]string {
 	values := map[string]string{}
 	for _, e := range exchanges {
 		for name, rule := range e.request.Save {
-			if value := infer.Find(rule, e.answer.Message); value != "" {
+			if value := request.Find(rule, e.answer.Message); value != "" {
 				values[name] = value
 			}
 		}
@@ -84,21 +75,17 @@ func valuesOf(exchanges []exchange) map[string]string {
 	return values
 }
 
-// dropUnusedRules removes the rules whose values no request uses. A rule that finds nothing would fail its request.
-func dropUnusedRules(requests []*manifest.Request) {
+// withoutUnusedRules returns the requests without the rules whose values none of them uses. A rule that finds nothing would fail its request.
+func withoutUnusedRules(exchanges []exchange) (requests []manifest.Request) {
 	var used []string
-	for _, r := range requests {
-		used = append(used, request.SavedNames(*r)...)
+	for _, e := range exchanges {
+		used = append(used, request.SavedNames(*e.request)...)
 	}
-	for _, r := range requests {
+	for _, e := range exchanges {
+		r := *e.request
 		r.Save = maps.Clone(r.Save)
 		maps.DeleteFunc(r.Save, func(name, _ string) bool { return !slices.Contains(used, name) })
+		requests = append(requests, r)
 	}
-}
-
-func plainRequests(requests []*manifest.Request) (plain []manifest.Request) {
-	for _, r := range requests {
-		plain = append(plain, *r)
-	}
-	return plain
+	return requests
 }

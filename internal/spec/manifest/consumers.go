@@ -40,7 +40,7 @@ func ConsumersOf(m Manifest) (list []ConsumerProgram) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Consumers)) {
 		c := m.Consumers[name]
-		if willLearn := c.State == nil && !HasOnlyRoutes(m); len(c.Names) == 0 && (c.Applied != "" || willLearn) {
+		if len(c.Names) == 0 && c.Applied != "" {
 			c.Names = []string{name}
 		}
 		list = append(list, ConsumerProgram{string(faults.ConsumerNamed(name)), c.withNamesOfFootprint(name)})

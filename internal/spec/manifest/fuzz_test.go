@@ -33,7 +33,7 @@ func FuzzParse(f *testing.F) {
 			if err := target.Validate(); err != nil {
 				t.Errorf("taken and then found wrong: %v", err)
 			}
-			if _, err := CompileEvent(target.Event); err != nil && target.Handlers == nil && len(KeysToLearn(target.Manifest)) == 0 {
+			if _, err := CompileEvent(target.Event); err != nil && target.Handlers == nil && len(MissingQueries(target.Manifest)) == 0 {
 				t.Errorf("taken with bad rules: %v", err)
 			}
 			for _, r := range slices.Concat(target.App.Place, target.App.AbortBy) {

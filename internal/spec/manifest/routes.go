@@ -129,19 +129,23 @@ const queryOfRoutes = "SELECT 'routes' LIMIT 0"
 
 // HasOnlyRoutes reports whether the manifest describes no order, so that all requests come from the key requests.
 func HasOnlyRoutes(m Manifest) bool {
-	placesOrders := m.App.Stdio || len(m.App.Place)+len(m.App.SQL) > 0
-	return m.Requests != nil && (m.Committed == queryOfRoutes || !placesOrders)
+	hasOrder := len(m.App.Place) > 0 || HasPipedApp(m) && m.Committed != ""
+	return m.Requests != nil && (m.Committed == queryOfRoutes || !hasOrder)
 }
 
 // takesRequests reports whether the app listens on a port.
-func (m Manifest) takesRequests() bool { return len(m.App.Place) > 0 || m.Requests != nil }
+func (m Manifest) takesRequests() bool {
+	return len(m.App.Place) > 0 || m.Requests != nil && !HasPipedApp(m)
+}
 
 // WithoutOrders returns a target with the key requests as the trials of its routes see it. The keys about orders get stand-ins
 // that find nothing, because the commit log and the messages themselves take their place.
 func WithoutOrders(t Target) Target {
-	t.App.Place, t.App.AbortBy = []Request{{HTTP: "POST /"}}, nil
-	t.Committed, t.Pending, t.Limits.GivesUp, t.Operations, t.State, t.Outbox = queryOfRoutes, "", "", nil, nil, nil
-	t.Handlers = nil
+	t.Manifest = WithOnlyRoutes(t.Manifest)
+	t.Committed = queryOfRoutes
+	if !HasPipedApp(t.Manifest) {
+		t.App.Place = []Request{{HTTP: "POST /"}}
+	}
 	standIn := func(own EventRules) EventRules {
 		return EventRules{Order: "topic", ID: "key", Type: "topic", Format: own.Format}
 	}
@@ -149,11 +153,6 @@ func WithoutOrders(t Target) Target {
 	for name, d := range t.Destinations {
 		d.Event, d.Events = standIn(d.Event), map[string][]string{}
 		t.Destinations[name] = d
-	}
-	ChangeConsumers(&t.Manifest, func(_ string, c *Consumer) { *c = Consumer{Process: c.Process, In: c.In, Database: c.Database} })
-	maps.DeleteFunc(t.Consumers, func(_ string, c Consumer) bool { return c.In != "" })
-	if t.Consumer != nil && t.Consumer.In != "" {
-		t.Consumer = nil
 	}
 	return t
 }
@@ -165,7 +164,7 @@ func checkRequestSource(t Target, f *problemList) {
 	case f.hasProblem("requests"):
 	case len(sources) != 1:
 		f.add("requests", "write exactly one of run (your test command), file (a stored recording) and send (a list of requests)")
-	case t.App.Stdio || len(t.App.SQL) > 0:
+	case HasPipedApp(t.Manifest):
 		f.add("requests", "the app takes no requests, because it has stdio or sql; leave one of them out")
 	case len(r.Run) > 0 && r.Port == 0, r.Port < 0, r.Port > math.MaxUint16:
 		f.add("requests.port", "write the port to which the requests are sent, from 1 to %d", math.MaxUint16)
@@ -179,14 +178,14 @@ func checkRequestSource(t Target, f *problemList) {
 var changePattern = lazyregexp.New(`^((insert|update|delete|truncate) \S.*|message)$`)
 
 func checkRoutes(t Target, f *problemList) {
-	if t.Requests == nil {
-		if len(t.Routes) > 0 {
-			f.add("routes", "nothing sends these requests; name your test command: requests: {run: [npm, run, e2e], port: 3000}")
-		}
+	switch hasOrder := len(t.App.Place) > 0 || HasPipedApp(t.Manifest); {
+	case t.Requests != nil:
+		checkRequestSource(t, f)
+		checkNoKeysOfOrders(t.Manifest, f)
+	case len(t.Routes) > 0 && (!hasOrder || len(MissingQueries(t.Manifest)) == 0):
+		f.add("routes", "nothing sends these requests; name your test command: requests: {run: [npm, run, e2e], port: 3000}")
 		return
 	}
-	checkRequestSource(t, f)
-	checkNoKeysOfOrders(t.Manifest, f)
 	for _, name := range slices.Sorted(maps.Keys(t.Routes)) {
 		key := yamlfile.JoinKey("routes", name)
 		for i, change := range t.Routes[name].Decides {

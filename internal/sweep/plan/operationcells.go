@@ -204,9 +204,7 @@ func orderingCells(run *parsedRun, o Options) []Cell {
 		d.addQuickCutAtFirstAck()
 	case run.Name == RunOrderedBatch:
 		for _, e := range publishes[:min(maxPublishes, len(publishes))] {
-			d.addQuickCut(e, e.Moments()[0])
-			refusals := refusalChooser{run, o}.withEveryRefusal(e)
-			d.addRefusals(refusals[:min(1, len(refusals))]...)
+			d.addFailuresOfPublish(e)
 		}
 		leaveOutLastOrderAtFirstRefusal(d.cells)
 	case run.Name == RunOrderedRelays && len(publishes) > 0 && o.wantsFaultKind(faults.Kill):
@@ -214,6 +212,12 @@ func orderingCells(run *parsedRun, o Options) []Cell {
 		d.addCell(faults.Fault{At: at, Do: faults.Kill, Later: longerThanCommonTimeout}, rankKillBetweenEffects)
 	}
 	return d.cells
+}
+
+func (d *cellBuilder) addFailuresOfPublish(e *history.Exchange) {
+	d.addQuickCut(e, e.Moments()[0])
+	refusals := refusalChooser{d.run, d.options}.withEveryRefusal(e)
+	d.addRefusals(refusals[:min(1, len(refusals))]...)
 }
 
 // leaveOutLastOrderAtFirstRefusal makes sure that the refusal hits the order with several events. A relay that sends rows side by side

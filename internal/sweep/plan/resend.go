@@ -32,7 +32,9 @@ type RouteShape struct {
 	HasSeveralSubjects bool
 	// IsBatch means that the route only serves to let several events wait.
 	IsBatch bool
-	Key     history.KeyKind
+	// ShowsOnlyOrdering means that another route gets the faults of a batch. IsNumbered is [history.Ordering.IsNumbered].
+	ShowsOnlyOrdering, IsNumbered bool
+	Key                           history.KeyKind
 	// HasCalls means that the request has calls that must not be repeated without a key.
 	HasCalls bool
 	// HasAmount means that the request moves a number, such as a balance.

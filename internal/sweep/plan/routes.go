@@ -89,10 +89,21 @@ func batchPlan(rec Recording, o Options) RunPlan {
 	batch := rec
 	batch.Run.Name, o.HasSingleOrder = RunBatch, true
 	run, p := parseForOptions(batch, o), RunPlan{Recording: rec}
-	for _, c := range ForRun(batch, o).Cells {
+	var cells []Cell
+	shape := o.RouteByName[rec.Run.Scenario.Route]
+	if !shape.ShowsOnlyOrdering {
+		cells = ForRun(batch, o).Cells
+	}
+	if publishes := newAnchorLocator(run, o).publishes(); shape.IsNumbered && len(publishes) > 0 {
+		d := newCellBuilder(run, o)
+		d.addFailuresOfPublish(publishes[0])
+		cells = append(cells, d.cells...)
+	}
+	isPlanned := map[string]bool{}
+	for _, c := range cells {
 		c.RunName = rec.Run.Name
-		if hasOneOrder(c.Scenario) && !run.hitsRequest(c) {
-			p.Cells = append(p.Cells, c)
+		if hasOneOrder(c.Scenario) && !run.hitsRequest(c) && !isPlanned[c.String()] {
+			p.Cells, isPlanned[c.String()] = append(p.Cells, c), true
 		}
 	}
 	return p

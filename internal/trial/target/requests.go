@@ -84,8 +84,8 @@ func compileRequests(key string, list []targets.Request, accepts func(i, status 
 // customers are registered again.
 func (g *Group) UsePlace(requests []targets.Request) error {
 	h := g.requests
-	if len(requests) == 0 || !h.placesOrders() {
-		return errors.New("app.place can only be replaced if both the manifest and the new list have a request")
+	if !h.placesOrders() { // an app that reads its orders from a pipe has only one way
+		return nil
 	}
 	next, err := newAppRequests(targets.App{Place: slices.Clone(requests)})
 	if err != nil {

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"math/big"
 	"slices"
@@ -64,12 +65,12 @@ func judgeUnclaimedOrder(f *facts.Facts) (r Finding) {
 // events race, a refusal of the first publish then shows it whichever of them wins.
 func (r *Finding) judgeRefusedOvertaker(f *facts.Facts, arrivals []facts.LogEntry) {
 	for i, newer := range arrivals {
-		publishes := f.Traffic.PublishesOf(newer.OrderToken)
+		publishes := publishesOf(f, newer)
 		if len(publishes) == 0 || !publishes[0].Refused() {
 			continue
 		}
 		for _, older := range arrivals[:i] {
-			if wasSentTooEarly(f, newer, older) && publishes[0].First.Seq < f.Traffic.PublishesOf(older.OrderToken)[0].First.Seq {
+			if wasSentTooEarly(f, newer, older) && publishes[0].First.Seq < publishesOf(f, older)[0].First.Seq {
 				r.addOrderViolation(f, describeOvertaking(newer, older), newer, older)
 				return
 			}
@@ -78,16 +79,19 @@ func (r *Finding) judgeRefusedOvertaker(f *facts.Facts, arrivals []facts.LogEntr
 }
 
 func describeOvertaking(early, late facts.LogEntry) string {
+	if early.OrderToken == late.OrderToken {
+		return fmt.Sprintf("the event %s came before %s, which is about the same row and had committed earlier", early.Type, late.Type)
+	}
 	return fmt.Sprintf("the event of %s%s came before that of %s%s, which had committed earlier",
 		early.OrderToken, inBrackets([]string{early.Type}), late.OrderToken, inBrackets([]string{late.Type}))
 }
 
 // wasSentTooEarly reports whether one publisher has let the first event overtake the second, which had committed earlier.
 func wasSentTooEarly(f *facts.Facts, early, late facts.LogEntry) bool {
-	if f.History.OperationOf(early.OrderToken).Rival != "" || !committedBefore(f, late.OrderToken, early.OrderToken) {
+	if cmp.Or(f.History.OperationOf(early.OrderToken), &history.Operation{}).Rival != "" || !committedBefore(f, late, early) {
 		return false
 	}
-	a, b := f.Traffic.PublishesOf(early.OrderToken), f.Traffic.PublishesOf(late.OrderToken)
+	a, b := publishesOf(f, early), publishesOf(f, late)
 	if len(a) == 0 || len(b) == 0 || early.Partition != late.Partition {
 		return false
 	}
@@ -97,7 +101,7 @@ func wasSentTooEarly(f *facts.Facts, early, late facts.LogEntry) bool {
 	}
 	isOvertaken := a[0].First.Seq <= b[0].First.Seq
 	if !isUndisturbed(f) {
-		isOvertaken = early.Sequence != ""
+		isOvertaken = early.Sequence != "" || orderingOf(f, early).IsNumbered
 	}
 	return a[0].Instance() == b[0].Instance() && isOvertaken
 }
@@ -134,11 +138,11 @@ func (r *Finding) judgeArrivalOrder(f *facts.Facts, arrivals []facts.LogEntry, c
 		for _, late := range arrivals[i+1:] {
 			var summary string
 			switch {
-			case early.OrderToken == late.OrderToken, !counts(early, late):
+			case !committedBefore(f, early, late) && !committedBefore(f, late, early) && early.OrderToken == late.OrderToken, !counts(early, late):
 				continue
 			case early.Partition != late.Partition:
 				summary = fmt.Sprintf("the events of %s and %s are in different partitions: nothing keeps them in order", early.OrderToken, late.OrderToken)
-			case committedBefore(f, late.OrderToken, early.OrderToken):
+			case committedBefore(f, late, early):
 				summary = describeOvertaking(early, late)
 			default:
 				continue
@@ -150,8 +154,27 @@ func (r *Finding) judgeArrivalOrder(f *facts.Facts, arrivals []facts.LogEntry, c
 	return false
 }
 
-// committedBefore reports whether one call is known to have committed before another on the same order.
-func committedBefore(f *facts.Facts, first, second string) bool {
+// orderingOf is zero unless the event's call has two requests about one subject.
+func orderingOf(f *facts.Facts, e facts.LogEntry) history.Ordering {
+	return cmp.Or(f.History.OperationOf(e.OrderToken), &history.Operation{}).Ordering
+}
+
+// publishesOf returns those of the event's call. If that has two requests, it returns only those of the event itself.
+func publishesOf(f *facts.Facts, e facts.LogEntry) history.Exchanges {
+	all := f.Traffic.PublishesOf(e.OrderToken)
+	if orderingOf(f, e) == (history.Ordering{}) {
+		return all
+	}
+	return slices.DeleteFunc(all, func(x *history.Exchange) bool { return !slices.Contains(x.CarriedEvents, e.Event()) })
+}
+
+// committedBefore reports whether one event is known to have committed before another of the same order.
+func committedBefore(f *facts.Facts, earlier, later facts.LogEntry) bool {
+	first, second := earlier.OrderToken, later.OrderToken
+	if first == second {
+		ordering := orderingOf(f, earlier)
+		return earlier.Type != later.Type && ordering.Earlier == earlier.Type && ordering.Later == later.Type
+	}
 	if f.History.OperationOf(first).Rival != second { // the harness begins a call only when the earlier ones have ended
 		return f.History.Call(first).Seq < f.History.Call(second).Seq
 	}
@@ -189,7 +212,7 @@ func (r *Finding) addOrderViolation(f *facts.Facts, summary string, wrong, other
 			if e.Sequence != "" {
 				note += ", with the sequence number " + e.Sequence
 			}
-			if sent := f.Traffic.PublishesOf(e.OrderToken); len(sent) > 0 && sent[0].Refused() {
+			if sent := publishesOf(f, e); len(sent) > 0 && sent[0].Refused() {
 				note += ", after " + sent[0].Name() + " was refused"
 			}
 			notes = append(notes, note)

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/openapi"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
@@ -116,7 +116,7 @@ func (c *call) findID(name, kind string, nth int) (_ fieldrule.Field, isFound bo
 		return slices.MinFunc(fields, func(a, b fieldrule.Field) int { return strings.Count(a.Rule, ".") - strings.Count(b.Rule, ".") }), true
 	}
 	for _, rule := range []string{"header:Location ~ ([^/]+)$", `body ~ ^"?([0-9a-fA-F-]+)"?\s*$`} {
-		if value := infer.Find(rule, c.Message); value != "" {
+		if value := request.Find(rule, c.Message); value != "" {
 			return fieldrule.Field{Rule: rule, Value: value}, true
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/openapi"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
@@ -125,7 +125,7 @@ func (s *survey) credential(key callKey, slot openapi.Slot, style openapi.Style)
 // takeCredentials sets a header from an answer's token or cookie, and reports whether it has one.
 func (s *survey) takeCredentials(c *call) bool {
 	for _, name := range []string{"access_token", "access", "token", "jwt", "api_key", "cookie"} {
-		_, field, isFound := infer.SavedValue(name, []infer.Answer{{Message: c.Message}})
+		_, field, isFound := request.SavedValue(name, []request.Answer{{Message: c.Message}})
 		if isProse := field.Rule == "body" && strings.Count(field.Value, ".") != 2; !isFound || isProse {
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/openapi"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
@@ -125,7 +126,7 @@ func (s *survey) withNeeds(calls []*call) []*call {
 	sorted := lists.Keep(s.accepted, func(c *call) bool { return slices.Contains(calls, c) || slices.Contains(needs, c) })
 	sorted = append(sorted, lists.Keep(calls, func(c *call) bool { return !c.hasWorked() })...)
 	slices.SortStableFunc(sorted, func(a, b *call) int {
-		return rankOf(a.route.Method == http.MethodDelete) - rankOf(b.route.Method == http.MethodDelete)
+		return request.Score(a.route.Method == http.MethodDelete) - request.Score(b.route.Method == http.MethodDelete)
 	})
 	return sorted
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/openapi"
 )
 
@@ -32,17 +33,7 @@ func likelihoodOf(r *openapi.Route) int {
 	const maxDepth = 10
 	resource := resourceOf(r)
 	isNamed := slices.ContainsFunc(strings.Split(resource, "/"), orderPattern.MatchString) || cartPattern.MatchString(resource)
-	return maxDepth*rankOf(isNamed, r.Method == http.MethodPost, stageOf(r) == 0, r.HasExample()) + max(0, maxDepth-strings.Count(resource, "/"))
-}
-
-// rankOf returns a number in which each fact outweighs all later ones.
-func rankOf(facts ...bool) (n int) {
-	for _, holds := range facts {
-		if n *= 2; holds {
-			n++
-		}
-	}
-	return n
+	return maxDepth*request.Score(isNamed, r.Method == http.MethodPost, stageOf(r) == 0, r.HasExample()) + max(0, maxDepth-strings.Count(resource, "/"))
 }
 
 // likeliestFirst returns the writing routes. Those of one resource stay together, and each batch follows the life of an order.

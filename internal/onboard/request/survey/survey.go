@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/onboard/request/openapi"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -34,7 +33,7 @@ type Service struct {
 	// Promote makes the account with one of these names an administrator, and returns the statement, or "".
 	Promote func(names ...string) string
 	// Logins are the answers to the user's own setup. APIKey is the key that the service was started with, or "".
-	Logins []infer.Answer
+	Logins []request.Answer
 	APIKey string
 }
 
