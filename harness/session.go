@@ -8,11 +8,11 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
-	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/incident"
+	"github.com/outboxtest/outboxtest/internal/sweep/routes"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/targets"
 )

@@ -19,9 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/record"
-	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
-	"github.com/outboxtest/outboxtest/internal/onboard/supply"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
@@ -50,7 +48,7 @@ type initCommand struct {
 	records       bool
 	recordOptions record.Options
 	recorder      *record.Recorder
-	player        *routes.Player // that of the recorder's last start
+	recorded      record.Result
 
 	// givenWords are the arguments so far, for the command that is to be tried next.
 	givenWords []string
@@ -58,7 +56,6 @@ type initCommand struct {
 	awaitsAcceptance bool
 	printedOnce      []string
 	service          *service.Service
-	supplier         *supply.Supplier
 	attempts         *attemptPrinter
 	terminal         *dialogue.Terminal // nil if nobody can answer questions
 }
@@ -140,7 +137,7 @@ func (c *initCommand) run(cmd *cobra.Command, _ []string) (verdict properties.Ve
 	if c.service, err = service.New(ctx, folder, name); err != nil {
 		return "", exit.BadInput("%v", err)
 	}
-	c.supplier = supply.New(c.service)
+	c.recorded = record.Result{}
 	c.attempts = &attemptPrinter{printLine: func(label, text string) { c.linePrinter.printLabeledLine(label, "%s", text) }}
 	c.attempts.isVerbose = c.serverFlags.verbose || c.records // a user who sends requests has to know of each restart
 	c.service.Ask, c.service.Tell = c.askAfterStart, c.attempts.tell
@@ -198,17 +195,17 @@ func (c *initCommand) askAfterStart(ctx context.Context, part service.Part) erro
 	return c.ask(ctx, part)
 }
 
-// printStarts says what the service has needed, or else why it does not work. The arguments are the results of the recorder.
-func (c *initCommand) printStarts(failed *watch.Findings, err error) {
+// printStarts says what the service has needed, or else why it does not work. It takes the error of the recorder.
+func (c *initCommand) printStarts(err error) {
 	switch {
-	case failed != nil:
-		c.attempts.end(failed.Failure.What)
-		c.attempts.printAttempts()
 	case err != nil:
+		c.attempts.printAttempts()
+	case c.recorded.Found.Failure != nil:
+		c.attempts.end(c.recorded.Found.Failure.What)
 		c.attempts.printAttempts()
 	default:
 		c.attempts.end("")
-		for _, line := range c.supplier.Supplied() {
+		for _, line := range c.recorded.Supplied {
 			c.attempts.tell(line.Label, line.Text)
 		}
 	}
@@ -290,9 +287,6 @@ func (c *initCommand) prepareService(ctx context.Context, s *session.Session) {
 
 func (c *initCommand) watchService(ctx context.Context, s *session.Session, path string) (*watch.Findings, error) {
 	c.prepareService(ctx, s)
-	if err := c.supplier.TryDatabaseSettings(ctx, s); err != nil {
-		return nil, err
-	}
 	if err := c.confirmRisks(ctx, c.service.RisksWithoutIsolation()); err != nil {
 		return nil, err
 	}
@@ -300,7 +294,9 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session, path
 	if err != nil {
 		return nil, err
 	}
-	c.printNotReproduced(s)
+	for _, phrase := range c.recorded.NotReproduced {
+		c.linePrinter.printLabeledLine("database", "not reproduced: %s", phrase)
+	}
 	if refused := isolate.DescribeRefused("the service", found.Attempts, brokers.Of(c.service.Draft.Manifest.Broker.Kind).Kind); refused != "" {
 		c.linePrinter.printLabeledLine("refused", "%s", refused)
 	}

@@ -19,9 +19,3 @@ func databaseKindOfFlags(o harness.Options) databases.Kind {
 	byURL, _ := databases.OfScheme(scheme)
 	return cmp.Or(databases.Kind(kind), byURL.Kind)
 }
-
-func (c *initCommand) printNotReproduced(s *session.Session) {
-	for _, phrase := range c.supplier.NotReproduced(s) {
-		c.linePrinter.printLabeledLine("database", "not reproduced: %s", phrase)
-	}
-}

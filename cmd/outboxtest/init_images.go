@@ -51,7 +51,7 @@ func (c *initCommand) chooseImages(ctx context.Context, o harness.Options) (err 
 	if choice.isForbidden {
 		return nil
 	}
-	c.supplier.StartsOver = func(lack supply.Lack) bool {
+	c.recordOptions.StartsOver = func(lack supply.Lack) bool {
 		choice.startsOver = c.takeImageFor(ctx, o, lack)
 		return choice.startsOver
 	}

@@ -63,7 +63,7 @@ func (c *initCommand) whyDraftIsWorse(path string, missing []draft.Key) string {
 		return "the new one is not complete\n" + c.describeMissing(missing)
 	case invalid != nil:
 		return "the new one is not valid\n" + addFlagNamesToManifestErrors(invalid).Error()
-	case c.recorder == nil || c.recorder.Outcome().CommandFailure == "":
+	case c.recorded.CommandFailure == "":
 		return ""
 	case len(c.former.routes) == 0:
 		return "the tests have failed"

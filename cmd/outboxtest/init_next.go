@@ -22,7 +22,7 @@ func (c *initCommand) wayOnAfter(found *watch.Findings) wayOn {
 	case found.LacksTables, step == diagnosis.Schema:
 		return wayOn{needsDump: true, needsRecording: c.service.HasNoSourceOfRequests()}
 	case step == diagnosis.Event: // the requests have worked
-		return wayOn{needsRelay: !c.recorder.HasSeenOutput()}
+		return wayOn{needsRelay: !c.recorded.HasSeenOutput}
 	case step == diagnosis.Committed:
 	case step == diagnosis.App, step == diagnosis.Build:
 		return wayOn{needsStart: true}
@@ -96,10 +96,10 @@ func (c *initCommand) printWayOn(way wayOn, learned []string) {
 
 // printNextAttempt follows a failure. The requests that init has made up are there for the user to correct.
 func (c *initCommand) printNextAttempt(found *watch.Findings) {
-	for _, text := range c.supplier.TriedRequests() {
+	for _, text := range c.recorded.TriedRequests {
 		c.linePrinter.printLineToPaste("tried", text)
 	}
-	c.printWayOn(c.wayOnAfter(found), c.supplier.LearnedFlags(found))
+	c.printWayOn(c.wayOnAfter(found), c.recorded.LearnedFlags)
 }
 
 // printWhatFolderLacks comes before anything starts. Only a missing start command ends init, because the service may supply the rest.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"os/exec"
-	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -14,11 +13,9 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/onboard/record"
-	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
-	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
 // splitInitArgs separates the folder from the command of --record. Without that flag, -- only ends the flags.
@@ -68,30 +65,26 @@ func (c *initCommand) openRecorder() (err error) {
 	o.WaitsForOwner = c.records
 	o.AwaitEnter = dialogue.NewTerminal(c.app.stdin, c.app.stderr).AwaitEnter
 	o.ShowOutput = func(line string) { fmt.Fprintln(c.app.stderr, "  "+line) }
-	o.NewPlayer = func(live *trial.Observed, reading sync.Locker) record.Player {
-		c.player = routes.NewPlayer(live, reading)
-		return c.player
-	}
-	c.recorder, err = record.New(c.supplier, o)
+	c.recorder, err = record.New(c.service, o)
 	return c.explainRecordError(err)
 }
 
 // recordRoutes returns findings with a failure unless the draft has got routes or an order.
-func (c *initCommand) recordRoutes(ctx context.Context, s *session.Session, path string) (*watch.Findings, error) {
-	found, err := c.recorder.Record(ctx, s)
-	c.printStarts(found, err)
-	if found != nil || err != nil {
+func (c *initCommand) recordRoutes(ctx context.Context, s *session.Session, path string) (_ *watch.Findings, err error) {
+	c.recorded, err = c.recorder.Record(ctx, s)
+	c.printStarts(err)
+	found := c.recorded.Found
+	if err != nil || found.Failure != nil {
 		return found, c.explainRecordError(err)
 	}
-	found = c.recorder.LastStart()
-	c.printLeftOut(c.recorder.Outcome().LeftOut)
-	if c.service.TakeGivenOrder(c.recorder.Sent()) {
+	c.printLeftOut(c.recorded.LeftOut)
+	if c.service.TakeGivenOrder(found.Sent.Requests) {
 		return found, nil
 	}
 	if hasRoutes, err := c.findRoutesOfRecording(ctx, s, path); hasRoutes || err != nil {
 		return found, err
 	}
-	found.Failure, found.LogsDir = c.recorder.FailureWithoutRoute(), "" // later starts have replaced the logs
+	found.Failure, found.LogsDir = c.recorded.FailureWithoutRoute(), "" // later starts have replaced the logs
 	return found, nil
 }
 

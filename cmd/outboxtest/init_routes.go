@@ -12,12 +12,12 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
-	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
-	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/spec/grpcwire"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/request/har"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/sweep/routes"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
@@ -28,7 +28,7 @@ const recordingSuffix = ".requests.json"
 // findRoutesOfRecording reports whether the recording has a route that can be judged. The draft then has those routes.
 func (c *initCommand) findRoutesOfRecording(ctx context.Context, s *session.Session, path string) (bool, error) {
 	if !c.records {
-		return c.findRecordedRoutes(ctx, s, manifest.Requests{Send: c.recorder.Sent()}, path)
+		return c.findRecordedRoutes(ctx, s, manifest.Requests{Send: c.recorded.Found.Sent.Requests}, path)
 	}
 	if len(c.recordOptions.Command) > 0 {
 		requests, err := c.requestsOfCommand(filepath.Dir(path))
@@ -41,12 +41,12 @@ func (c *initCommand) findRoutesOfRecording(ctx context.Context, s *session.Sess
 	if err := c.saveRecording(file); err != nil {
 		return false, exit.BadInput("store the recording: %v", err)
 	}
-	return c.findRecordedRoutes(ctx, s, manifest.Requests{File: filepath.Base(file), Port: c.recorder.OfferedPort()}, path)
+	return c.findRecordedRoutes(ctx, s, manifest.Requests{File: filepath.Base(file), Port: c.recorded.OfferedPort}, path)
 }
 
 // findRecordedRoutes first writes a manifest without the key routes, unless there is one already, so that an interrupt keeps the work.
 func (c *initCommand) findRecordedRoutes(ctx context.Context, s *session.Session, requests manifest.Requests, path string) (hasRoutes bool, err error) {
-	if _, statErr := os.Stat(path); errors.Is(statErr, fs.ErrNotExist) && c.recorder.HasSeenOutput() {
+	if _, statErr := os.Stat(path); errors.Is(statErr, fs.ErrNotExist) && c.recorded.HasSeenOutput {
 		if err := c.saveDraftWith(requests, path); err != nil {
 			return false, err
 		}
@@ -56,11 +56,11 @@ func (c *initCommand) findRecordedRoutes(ctx context.Context, s *session.Session
 			}
 		}()
 	}
-	recorded := &routes.Recording{Player: c.player, Outcome: c.recorder.Outcome()}
-	if recorded.WhyOutdated != "" && c.records { // nobody waits for a list
-		c.linePrinter.printLabeledLine("again", "The requests are played once more, because %s.", recorded.WhyOutdated)
+	recorded := c.recorded.Pass
+	if recorded == nil && c.records { // nobody waits for a list
+		c.linePrinter.printLabeledLine("again", "The requests are played once more, because %s.", c.recorded.WhyOutdated)
 	}
-	if recorded.WhyOutdated != "" || len(c.service.Draft.Manifest.App.Place) > 0 {
+	if len(c.service.Draft.Manifest.App.Place) > 0 { // the recording has not had the processes of an order's trials
 		recorded = nil
 	}
 	var saveLater func() error
@@ -81,7 +81,7 @@ func (c *initCommand) saveDraftWith(requests manifest.Requests, path string) err
 }
 
 func (c *initCommand) requestsOfCommand(manifestDir string) (manifest.Requests, error) {
-	requests := manifest.Requests{Port: c.recorder.OfferedPort()}
+	requests := manifest.Requests{Port: c.recorded.OfferedPort}
 	for _, word := range c.recordOptions.Command {
 		requests.Run = append(requests.Run, manifest.Escape(word))
 	}
@@ -95,7 +95,7 @@ func (c *initCommand) requestsOfCommand(manifestDir string) (manifest.Requests, 
 }
 
 func (c *initCommand) saveRecording(file string) error {
-	if slices.ContainsFunc(c.recorder.Exchanges(), func(x har.Exchange) bool { return grpcwire.IsCall(x.Header) }) {
+	if slices.ContainsFunc(c.recorded.Exchanges, func(x har.Exchange) bool { return grpcwire.IsCall(x.Header) }) {
 		return errors.New("the bytes of a gRPC call do not show which field is a password; put your calls into a script, and give that after --")
 	}
 	dir := filepath.Dir(file)
@@ -103,7 +103,7 @@ func (c *initCommand) saveRecording(file string) error {
 	if err != nil {
 		return err
 	}
-	data := har.Store(c.recorder.Exchanges(), c.service.Secrets, stored.Put)
+	data := har.Store(c.recorded.Exchanges, c.service.Secrets, stored.Put)
 	if len(secret.References(string(data))) > 0 {
 		if err := saveSecrets(dir, stored); err != nil {
 			return err
@@ -125,7 +125,7 @@ func (c *initCommand) findRoutes(ctx context.Context, s *session.Session, reques
 		return false, err
 	}
 	if s.Next = (session.Handover{}); recorded != nil {
-		s.Next = session.Handover{Routes: recorded.Routes, KeepsJobs: true, SchemaByApp: c.recorder.LastStart().SchemaByApp}
+		s.Next = session.Handover{Routes: recorded.Routes, KeepsJobs: true, SchemaByApp: c.recorded.Found.SchemaByApp}
 	}
 	c.linePrinter.printLabeledLine("routes", "sending each kind of request again from the state before it, to see what it owes")
 	found, err := routes.Learn(ctx, s, target, saveLater != nil, c.app.progressMeter.CallbackForTarget(c.manifestFileName))

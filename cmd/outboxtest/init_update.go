@@ -10,11 +10,11 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
-	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
+	"github.com/outboxtest/outboxtest/internal/sweep/routes"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 )
 

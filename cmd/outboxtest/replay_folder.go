@@ -14,7 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/output"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
-	"github.com/outboxtest/outboxtest/internal/onboard/routes"
+	"github.com/outboxtest/outboxtest/internal/sweep/routes"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"

@@ -79,7 +79,7 @@ func TestNothingIsLeftAfterInitIsKilled(t *testing.T) {
 	turns.NeedServers(t)
 	for name, flags := range map[string][]string{"isolated": nil, "not isolated": {"--no-isolate"}} {
 		t.Run(name, func(t *testing.T) {
-			cmd, mark := startInitUntil(t, "waiting for the orders' events", 8080, flags...)
+			cmd, mark := startInitUntil(t, "waiting for what follows", 8080, flags...)
 			made := lookAt(t, cmd.Process.Pid, mark)
 			namespaces := holdOtherNamespaces(t, made.processes)
 			if len(made.folders) != 1 || len(made.segments) != 1 || !strings.Contains(fmt.Sprint(made.processes), "sleep 1000") || (len(namespaces) > 0) != (flags == nil) {

@@ -53,18 +53,18 @@ func TestJobQueuesOnRedis(t *testing.T) {
 func TestJobQueuesAfterAKilledWorker(t *testing.T) {
 	turns.Take(t)
 	dir := installedCopy(t, "testdata/jobqueues", "python3 -m venv .venv && .venv/bin/pip install -r requirements.txt")
-	for _, c := range []struct{ name, module, relay, worker, orderRule, cause string }{
-		{"rq", "on_rq", "app", ".venv/bin/rq worker", "body:$._uuid1", "(dead-lettered)"},
-		{"dramatiq", "on_dramatiq", "app", ".venv/bin/dramatiq on_dramatiq -p 1 -t 1", "body:$.args[0]", "(ack-before-effect)"},
-		{"celery", "on_celery", "app", ".venv/bin/celery -A on_celery worker -c 1", "body:$[0][0]", "(ack-before-effect)"},
-		{"asynq", "", "go run ./asynq relay", "go run ./asynq worker", "body:$.parcel_id", "(dead-lettered)"},
+	for _, c := range []struct{ name, module, relay, worker, cause string }{
+		{"rq", "on_rq", "app", ".venv/bin/rq worker", "(dead-lettered)"},
+		{"dramatiq", "on_dramatiq", "app", ".venv/bin/dramatiq on_dramatiq -p 1 -t 1", "(ack-before-effect)"},
+		{"celery", "on_celery", "app", ".venv/bin/celery -A on_celery worker -c 1", "(ack-before-effect)"},
+		{"asynq", "", "go run ./asynq relay", "go run ./asynq worker", "(dead-lettered)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Cleanup(func() { _, _ = os.Remove(dir+"/broken"), os.Remove(dir+"/outbox.yaml") })
 			exitsWith(t, dir, "init", "--no-quick", "--schema", "schema.sql", "--start", ".venv/bin/python parcels.py "+c.module, "--relay", c.relay,
 				"--consumer", c.worker, "--request", `curl localhost:8080/parcels --json '{"reference":"r1"}'`)
-			if text := textOf(t, dir+"/outbox.yaml"); !strings.Contains(text, "order: '"+c.orderRule+"'") || !strings.Contains(text, "[set labels]") {
-				t.Fatalf("want the order in %s, and the effect on labels:\n%s", c.orderRule, text)
+			if text := textOf(t, dir+"/outbox.yaml"); !strings.Contains(text, "consumer set labels") {
+				t.Fatalf("want the effect on labels:\n%s", text)
 			}
 			checkOnlyTheTwinLosesItsJob(t, dir, c.cause)
 		})

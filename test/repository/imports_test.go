@@ -28,11 +28,11 @@ var layers = []string{
 	"internal/trial/...",
 	"internal/sweep/...",
 	// These are the stages of init.
-	"internal/onboard/draft internal/onboard/infer internal/onboard/request/... internal/onboard/service/...",
+	"internal/onboard/draft internal/onboard/survey internal/onboard/service/...",
 	"internal/onboard/watch",
 	"internal/onboard/supply",
-	"internal/onboard/record/...",
-	"internal/onboard/orders internal/onboard/routes internal/onboard/doctor",
+	"internal/onboard/record",
+	"internal/onboard/doctor",
 	"internal/builtin/... targets/reference/...",
 	"harness",
 	"docs cmd/...",
@@ -55,7 +55,7 @@ var purityRules = []struct{ importers, allowed, reason string }{
 	{"internal/servers/destination/...", "internal/host/... internal/wire/... internal/servers/server internal/servers/destination/...", "a destination knows no database and no history"},
 	{"internal/explain/...", "internal/history/... properties internal/explain/... internal/wire internal/wire/frame internal/host/atomicfile", "an explanation follows from what was recorded, and asks no server"},
 	{"internal/sweep/plan/... internal/sweep/incident internal/sweep/meaning internal/sweep/shrink", "internal/history/... properties internal/sweep/plan/...", "scenarios are proposed from histories alone, and the caller executes them"},
-	{"internal/onboard/infer internal/onboard/service/hints", "internal/history/outboxrow internal/history/footprint internal/history/eventpath", "a manifest's keys follow from rows, messages and files alone"},
+	{"internal/onboard/service/hints", "", "a proposal follows from the folder's files alone"},
 	{"internal/builtin/...", "internal/builtin/...", "a built-in outbox is an ordinary target, and cannot see the harness"},
 }
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
-	"github.com/outboxtest/outboxtest/internal/onboard/routes"
 	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/sweep/routes"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 )
 

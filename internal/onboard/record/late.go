@@ -30,22 +30,22 @@ func (o *offer) supplyWhileWaiting(ctx context.Context, a isolate.Attempt) {
 		return
 	}
 	_, chosenKind := session.SourceAndKind(r.session.Options.Broker, brokers.Kinds())
-	isBrokerFixed, oldKind := chosenKind != "" || r.hasBrokerVariables(), r.Destination().Kind
+	isBrokerFixed, oldKind := chosenKind != "" || r.hasBrokerVariables(), r.svc.Destination().Kind
 	why := o.addServerFor(a)
 	if why == "" {
 		return
 	}
 	begin := time.Now()
-	next, err := r.Target()
-	if err != nil || isBrokerFixed && r.Destination().Kind != oldKind {
+	next, err := r.svc.Target()
+	if err != nil || isBrokerFixed && r.svc.Destination().Kind != oldKind {
 		r.last.whyRestart = why
 		return
 	}
-	if o.Live.AddServers(ctx, next) != nil { // the next start reports a server that does not work
+	if o.watcher.Live.AddServers(ctx, next) != nil { // the next start reports a server that does not work
 		r.last.whyRestart = why
 		return
 	}
-	if d := r.Destination(); d.Kind != oldKind && !d.MayBeCache { // a cache and a receiver start at once
+	if d := r.svc.Destination(); d.Kind != oldKind && !d.MayBeCache { // a cache and a receiver start at once
 		r.last.noteWait(why, time.Since(begin))
 	}
 	if r.last.whyRestart == "" {
@@ -68,7 +68,7 @@ func (e *offerEnd) noteWait(why string, took time.Duration) {
 
 // addServerFor changes the draft, and returns what was seen, or "".
 func (o *offer) addServerFor(a isolate.Attempt) (why string) {
-	r, earlier := o.recorder, o.Live.Instances.Attempts()
+	r, earlier := o.recorder, o.watcher.Live.Instances.Attempts()
 	// A process that was refused there may have given up, and one that is starting may dial a port on which it is about to listen.
 	wasRefused := slices.ContainsFunc(earlier, func(e isolate.Attempt) bool {
 		return e.Addr() == a.Addr() && e.LedTo == "" && e.Protocol == a.Protocol
@@ -80,7 +80,7 @@ func (o *offer) addServerFor(a isolate.Attempt) (why string) {
 	}
 	// The other refusals are left to the next start.
 	attempts := append(slices.DeleteFunc(earlier, func(e isolate.Attempt) bool { return e.LedTo != isolate.LedToBroker }), a)
-	if why := r.AddStore(attempts); why != "" {
+	if why := r.supplier.AddStore(attempts); why != "" {
 		return why
 	}
 	return strings.Join(r.supplyReceivers(o.seen.withoutCallsToSelf(attempts)), " ")
@@ -95,5 +95,5 @@ func (o *offer) endSupply() {
 
 // hasBrokerVariables reports whether a process gets the address of the first destination from a template.
 func (r *Recorder) hasBrokerVariables() bool {
-	return service.BrokerPattern.MatchString(string((&draft.Draft{Manifest: r.Draft.Manifest}).Render("")))
+	return service.BrokerPattern.MatchString(string((&draft.Draft{Manifest: r.svc.Draft.Manifest}).Render("")))
 }

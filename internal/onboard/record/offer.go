@@ -17,27 +17,28 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
-	"github.com/outboxtest/outboxtest/internal/onboard/record/capture"
-	"github.com/outboxtest/outboxtest/internal/onboard/request"
-	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/grpcwire"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/request"
+	"github.com/outboxtest/outboxtest/internal/spec/request/har"
+	"github.com/outboxtest/outboxtest/internal/sweep/routes"
+	"github.com/outboxtest/outboxtest/internal/trial/capture"
 	"github.com/outboxtest/outboxtest/internal/trial/grpccall"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
 // offer is one start of the service during a recording. While that lasts it never skips the clock, which would let a person's login expire.
 type offer struct {
-	*watch.Watcher
+	watcher  *watch.Watcher
 	recorder *Recorder
 	seen     *activity
 	app      *target.Instance
 	end      context.CancelCauseFunc
-	player   Player // nil unless this start may serve as the pass
+	player   *routes.Player // nil unless this start may serve as the pass
 	// appStarted is closed when the app is ready, and its port is known.
 	appStarted chan struct{}
 	// isOpen is true once the service may have got a request. restarted has the exits after which a process has started again.
@@ -64,7 +65,7 @@ const maxShownRequests = 100
 // offerToOwner lets the recorder's clients use the service.
 func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 	ctx, end := context.WithCancelCause(ctx)
-	o := &offer{Watcher: w, recorder: r, seen: r.last.seen, app: w.Live.Instances.Get(faults.App.Instance(0)), end: end, appStarted: make(chan struct{})}
+	o := &offer{watcher: w, recorder: r, seen: r.last.seen, app: w.Live.Instances.Get(faults.App.Instance(0)), end: end, appStarted: make(chan struct{})}
 	r.last.observed = w.Live
 	w.Live.Instances.OnRefusal(o.supplyWhileWaiting)
 	w.Live.OnExit(func(in *target.Instance) bool { return o.supplyAfterExit(ctx, in) })
@@ -83,7 +84,7 @@ func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 	}
 	switch {
 	case w.Survey != nil:
-		return o.SurveyRoutes(ctx)
+		return o.watcher.SurveyRoutes(ctx)
 	case !r.options.WaitsForOwner:
 		return o.playList(ctx)
 	}
@@ -110,7 +111,7 @@ func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 // noteProcesses keeps what the proxies do not show.
 func (o *offer) noteProcesses() {
 	o.noteSubscriptions()
-	for _, process := range o.Live.Instances.All() {
+	for _, process := range o.watcher.Live.Instances.All() {
 		ports, hasFinished := process.ListeningPorts(), strings.HasPrefix(process.Status().LastExitDescription, proc.State{Exited: true}.String())
 		o.seen.change(process.ID.Role, func(p *programActivity) {
 			p.listeningPorts, p.hasFinished = append(p.listeningPorts, ports...), hasFinished
@@ -121,10 +122,10 @@ func (o *offer) noteProcesses() {
 // playList takes the place of the clients.
 func (o *offer) playList(ctx context.Context) error {
 	last := &o.recorder.last
-	if isFinalList(o.List) {
-		o.player = o.recorder.options.NewPlayer(last.observed, &o.reading)
+	if isFinalList(o.watcher.List) {
+		o.beginPass()
 	}
-	err := o.SendList(ctx, func(r manifest.Request, send func() (manifest.Request, string)) {
+	err := o.watcher.SendList(ctx, func(r manifest.Request, send func() (manifest.Request, string)) {
 		defer o.awaitRestart(ctx)
 		if o.player == nil {
 			send()
@@ -136,7 +137,7 @@ func (o *offer) playList(ctx context.Context) error {
 			return sent, failure
 		})
 	})
-	if len(o.Found.Sent.LeftOut) > 0 && o.recorder.mayLackSTARTTLS(o.seen) {
+	if len(o.watcher.Found.Sent.LeftOut) > 0 && o.recorder.mayLackSTARTTLS(o.seen) {
 		o.recorder.last.lacksSTARTTLS = true
 		return watch.ErrStopped
 	}
@@ -144,6 +145,11 @@ func (o *offer) playList(ctx context.Context) error {
 		return err
 	}
 	return o.watchLateWork(ctx)
+}
+
+func (o *offer) beginPass() {
+	o.player = routes.NewPlayer(o.watcher.Live, &o.reading)
+	o.recorder.last.player = o.player
 }
 
 // isFinalList is false if a request takes a value from an answer, because a state would lack that value.
@@ -155,14 +161,14 @@ func isFinalList(list []manifest.Request) bool {
 func (o *offer) open(ctx context.Context) error {
 	r := o.recorder
 	r.drafting.Lock()
-	err := r.listen(cmp.Or(o.Target.App.Port, r.AppPort(), hints.LocalPort(r.options.Command), hints.UsualPort(o.Target.App.Start), service.UsualPort))
+	err := r.listen(cmp.Or(o.watcher.Target.App.Port, r.svc.AppPort(), hints.LocalPort(r.options.Command), hints.UsualPort(o.watcher.Target.App.Start), service.UsualPort))
 	if r.drafting.Unlock(); err != nil {
 		return err
 	}
 	if o.awaitRestart(ctx); len(r.options.Command) > 0 { // the command may read .env too
-		o.FinishDotenvReaders()
+		o.watcher.FinishDotenvReaders()
 	}
-	o.player = r.options.NewPlayer(r.last.observed, &o.reading)
+	o.beginPass()
 	if r.offerCount > 0 && r.proxy.HasCommandUsedStore() {
 		r.last.lostByRestart = "what the command has stored by itself was lost when the service restarted"
 	}
@@ -180,7 +186,7 @@ func (o *offer) open(ctx context.Context) error {
 func (o *offer) finish(ctx context.Context) error {
 	r := o.recorder
 	if r.last.unusable = o.explainUnusable(); r.last.unusable != nil || r.shouldRepeatCommand() {
-		return o.Live.Err()
+		return o.watcher.Live.Err()
 	}
 	return o.watchLateWork(ctx)
 }
@@ -189,7 +195,7 @@ func (o *offer) watchLateWork(ctx context.Context) error {
 	begin := time.Now()
 	if o.showEvents(); o.player != nil {
 		show := func(line string) {
-			if o.showEvents(); !o.NeedsAnotherStart() { // the next start shows the steps with all that the service needs
+			if o.showEvents(); !o.watcher.NeedsAnotherStart() { // the next start shows the steps with all that the service needs
 				o.recorder.tell("steps", "%s", line)
 			}
 		}
@@ -202,8 +208,8 @@ func (o *offer) watchLateWork(ctx context.Context) error {
 	}
 	o.checkRefusedWereSent()
 	o.awaitRestart(ctx)
-	o.Found.ServicesWithQueues = o.Live.Instances.ServicesWithQueues(ctx)
-	return cmp.Or(context.Cause(ctx), o.Live.Err())
+	o.watcher.Found.ServicesWithQueues = o.watcher.Live.Instances.ServicesWithQueues(ctx)
+	return cmp.Or(context.Cause(ctx), o.watcher.Live.Err())
 }
 
 func (o *offer) explainUnusable() error {
@@ -222,7 +228,7 @@ func (o *offer) explainUnusable() error {
 	}
 	if i := slices.IndexFunc(exchanges, hasFailed); i >= 0 {
 		o.endSupply()
-		if advice := r.AdviceOnStub(o.Live.Instances.Attempts(), manifest.RoleApp); advice != "" {
+		if advice := r.supplier.AdviceOnStub(o.watcher.Live.Instances.Attempts(), manifest.RoleApp); advice != "" {
 			unusable = errors.New("no write of the service has worked: " + advice)
 		}
 		return Error{fmt.Errorf("%w\n  The service answered %s.\n%s", unusable, describeExchange(exchanges[i]), o.app.LogTail())}
@@ -253,11 +259,11 @@ func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
 		o.openWrites.Add(1)
 		defer o.openWrites.Add(-1)
 	}
-	x.AddSecretsTo(o.recorder.Secrets)
+	x.AddSecretsTo(o.recorder.svc.Secrets)
 	var begin time.Duration
 	var writeCount int
 	o.player.Watch(ctx, x, func() {
-		begin, writeCount = o.Live.Elapsed(), o.seen.of(manifest.RoleApp).writeCount
+		begin, writeCount = o.watcher.Live.Elapsed(), o.seen.of(manifest.RoleApp).writeCount
 		send()
 	})
 	if x.HasRows = o.seen.of(manifest.RoleApp).writeCount > writeCount; hasFailed(*x) {
@@ -276,7 +282,7 @@ func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
 			o.end(watch.ErrStopped)
 			return
 		}
-		if hasFailed(*x) && o.LacksTableOrDatabase() && !o.recorder.passesFailures {
+		if hasFailed(*x) && o.watcher.LacksTableOrDatabase() && !o.recorder.passesFailures {
 			o.recorder.last.hasFailedRequest = true
 			o.end(o.app.NewError(target.StageOrder, "failed at "+describeExchange(*x), ""))
 			return
@@ -317,14 +323,14 @@ func hasFailed(x har.Exchange) bool {
 
 // awaitRestart waits while [watch.Watcher.watchUnlessStopped] is about to end this start.
 func (o *offer) awaitRestart(ctx context.Context) {
-	for ctx.Err() == nil && o.NeedsAnotherStart() {
+	for ctx.Err() == nil && o.watcher.NeedsAnotherStart() {
 		_ = wait.Sleep(ctx, watch.PollInterval) // the loop looks at the context
 	}
 }
 
 // rowsSince lists what the app has committed since that time, as in "insert orders, insert outbox".
 func (o *offer) rowsSince(ctx context.Context, begin time.Duration) string {
-	changes, err := o.ChangesSince(ctx, begin)
+	changes, err := o.watcher.ChangesSince(ctx, begin)
 	if err != nil {
 		return "unknown rows"
 	}
@@ -341,7 +347,7 @@ func (o *offer) rowsSince(ctx context.Context, begin time.Duration) string {
 
 // showEvents prints each event once, however often a relay tries to publish it.
 func (o *offer) showEvents() {
-	if o.openWrites.Load() > 0 || o.List != nil { // nobody follows a list as it is sent
+	if o.openWrites.Load() > 0 || o.watcher.List != nil { // nobody follows a list as it is sent
 		return
 	}
 	for _, line := range o.seen.takeEventLines() {

@@ -24,17 +24,17 @@ const submissionPort = 587
 
 // supplyReceivers adds all that one start has missed, and returns what was seen.
 func (r *Recorder) supplyReceivers(attempts []isolate.Attempt) (reasons []string) {
-	for _, a := range r.MissingReceivers(attempts) {
+	for _, a := range r.supplier.MissingReceivers(attempts) {
 		switch {
-		case r.Draft.Manifest.TLS:
+		case r.svc.Draft.Manifest.TLS:
 		case a.Protocol == isolate.ProtocolTLS:
-			reasons = append(reasons, r.OfferTLS(supply.DescribeHandshake(a.Addr())))
+			reasons = append(reasons, r.svc.OfferTLS(supply.DescribeHandshake(a.Addr())))
 		case a.Port == submissionPort:
-			reasons = append(reasons, r.OfferTLS("A mail server at "+a.Addr()+" offers STARTTLS."))
+			reasons = append(reasons, r.svc.OfferTLS("A mail server at "+a.Addr()+" offers STARTTLS."))
 		}
 		a = supply.WithLikelyProtocol(a)
-		if leadsToFirst := a.LedTo == "" && brokers.Kind(a.Protocol) == r.Destination().Kind; !leadsToFirst && a.Protocol != isolate.ProtocolTLS {
-			r.Draft.Note(r.PutDestination(a), "%s", supply.DescribeAttempt(a))
+		if leadsToFirst := a.LedTo == "" && brokers.Kind(a.Protocol) == r.svc.Destination().Kind; !leadsToFirst && a.Protocol != isolate.ProtocolTLS {
+			r.svc.Draft.Note(r.supplier.PutDestination(a), "%s", supply.DescribeAttempt(a))
 			reasons = append(reasons, supply.DescribeAttempt(a))
 		}
 	}
@@ -45,7 +45,7 @@ func (r *Recorder) supplyReceivers(attempts []isolate.Attempt) (reasons []string
 func (r *Recorder) mayLackSTARTTLS(seen *activity) bool {
 	r.drafting.Lock()
 	defer r.drafting.Unlock()
-	m := r.Draft.Manifest
+	m := r.svc.Draft.Manifest
 	kindByServer := map[faults.Server]string{faults.Broker: m.Broker.Kind}
 	for name, d := range m.Destinations {
 		kindByServer[faults.DestinationNamed(name)] = d.Kind
@@ -60,32 +60,32 @@ func (r *Recorder) mayLackSTARTTLS(seen *activity) bool {
 
 // useQueueAsBroker replaces a broker that only the folder names by a side service in which the service has a queue.
 func (r *Recorder) useQueueAsBroker(f *watch.Findings) (why string) {
-	a, mayTry := r.UntriedCache(f.Attempts)
+	a, mayTry := r.supplier.UntriedCache(f.Attempts)
 	if !mayTry || !slices.Contains(f.ServicesWithQueues, supply.SideServiceName(a)) {
 		return ""
 	}
-	r.TriedKinds = append(r.TriedKinds, brokers.Kind(a.Protocol))
-	r.SetKind(brokers.Kind(a.Protocol), supply.DescribeAttempt(a))
+	r.supplier.TriedKinds = append(r.supplier.TriedKinds, brokers.Kind(a.Protocol))
+	r.supplier.SetKind(brokers.Kind(a.Protocol), supply.DescribeAttempt(a))
 	return "The service has a queue at " + a.Addr() + "."
 }
 
 // dropUndialedReceivers removes those that a client has only tried because its first choice was refused.
 func (r *Recorder) dropUndialedReceivers(attempts []isolate.Attempt) {
-	m := &r.Draft.Manifest
+	m := &r.svc.Draft.Manifest
 	isDialed := func(name string) bool {
 		return slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.Addr() == m.Destinations[name].Address })
 	}
 	for name, d := range m.Destinations {
 		if d.Address != "" && !isDialed(name) {
 			delete(m.Destinations, name)
-			delete(r.Draft.Notes, draft.Key(faults.DestinationNamed(name)))
+			delete(r.svc.Draft.Notes, draft.Key(faults.DestinationNamed(name)))
 		}
 	}
 }
 
 // chooseFirstDestination puts a receiver in the place of a broker that has carried nothing.
 func (r *Recorder) chooseFirstDestination(attempts []isolate.Attempt, seen *activity) {
-	m, name := &r.Draft.Manifest, r.mostUsedReceiver(seen)
+	m, name := &r.svc.Draft.Manifest, r.mostUsedReceiver(seen)
 	if manifest.HasOwnConsumer(*m) {
 		name = r.destinationOfConsumer(seen)
 	}
@@ -93,34 +93,34 @@ func (r *Recorder) chooseFirstDestination(attempts []isolate.Attempt, seen *acti
 		return
 	}
 	receiver := m.Destinations[name]
-	isOtherKindGiven := r.IsGiven(service.Broker.Key()) && receiver.Kind != m.Broker.Kind
-	if isOtherKindGiven || r.IsGiven(service.Topic.Key()) || !r.moveBrokerAside(attempts) {
+	isOtherKindGiven := r.svc.IsGiven(service.Broker.Key()) && receiver.Kind != m.Broker.Kind
+	if isOtherKindGiven || r.svc.IsGiven(service.Topic.Key()) || !r.moveBrokerAside(attempts) {
 		return
 	}
 	delete(m.Destinations, name)
-	delete(r.Draft.Notes, draft.Key(faults.DestinationNamed(name)))
-	delete(r.Draft.Notes, "broker")
-	r.SetKind(brokers.Kind(receiver.Kind), fmt.Sprintf("The service spoke to %s at %s.", brokers.Of(receiver.Kind).DisplayName, supply.DescribeReceiver(receiver)))
+	delete(r.svc.Draft.Notes, draft.Key(faults.DestinationNamed(name)))
+	delete(r.svc.Draft.Notes, "broker")
+	r.supplier.SetKind(brokers.Kind(receiver.Kind), fmt.Sprintf("The service spoke to %s at %s.", brokers.Of(receiver.Kind).DisplayName, supply.DescribeReceiver(receiver)))
 	m.Broker = receiver.Broker
-	r.outcome.noteServer(string(faults.DestinationNamed(name)), string(faults.Broker))
+	r.renames.NoteServer(string(faults.DestinationNamed(name)), string(faults.Broker))
 }
 
 // dropUnusedBroker is for a service that keeps its jobs in the database.
 func (r *Recorder) dropUnusedBroker(attempts []isolate.Attempt, seen *activity) {
-	m := &r.Draft.Manifest
+	m := &r.svc.Draft.Manifest
 	isUsed := slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
-	isGiven := r.IsGiven(service.Broker.Key()) || r.IsGiven(service.Topic.Key()) || r.hasBrokerVariables()
+	isGiven := r.svc.IsGiven(service.Broker.Key()) || r.svc.IsGiven(service.Topic.Key()) || r.hasBrokerVariables()
 	isNeeded := isGiven || len(m.Destinations) > 0 || manifest.HasOwnConsumer(*m)
 	isSeenUnused := m.Isolate && seen.sentInAll() == 0 && !isUsed
 	if isSeenUnused && !isNeeded {
-		r.SetKind(brokers.None, "The service sent no message, and dialed no broker.")
+		r.supplier.SetKind(brokers.None, "The service sent no message, and dialed no broker.")
 	}
 }
 
 // mostUsedReceiver returns "" if no further destination has got a message.
 func (r *Recorder) mostUsedReceiver(seen *activity) (best string) {
 	most := 0
-	for _, name := range manifest.DestinationNames(r.Draft.Manifest) {
+	for _, name := range manifest.DestinationNames(r.svc.Draft.Manifest) {
 		if count, _ := seen.sentTo(faults.DestinationNamed(name)); count > most {
 			best, most = name, count
 		}
@@ -130,8 +130,8 @@ func (r *Recorder) mostUsedReceiver(seen *activity) (best string) {
 
 // destinationOfConsumer returns the name of the HTTP receiver on whose port the only consumer listens, or "".
 func (r *Recorder) destinationOfConsumer(seen *activity) string {
-	for _, name := range manifest.DestinationNames(r.Draft.Manifest) {
-		d := r.Draft.Manifest.Destinations[name]
+	for _, name := range manifest.DestinationNames(r.svc.Draft.Manifest) {
+		d := r.svc.Draft.Manifest.Destinations[name]
 		isItsPort := func(port int) bool { return strings.HasSuffix(d.Address, ":"+strconv.Itoa(port)) }
 		if brokers.Of(d.Kind).CallsConsumer && slices.ContainsFunc(seen.of(manifest.RoleConsumer).listeningPorts, isItsPort) {
 			return name
@@ -143,24 +143,24 @@ func (r *Recorder) destinationOfConsumer(seen *activity) string {
 // moveBrokerAside keeps the broker within reach of the processes that connect to it. It reports whether that is possible.
 func (r *Recorder) moveBrokerAside(attempts []isolate.Attempt) bool {
 	uses := slices.DeleteFunc(slices.Clone(attempts), func(a isolate.Attempt) bool { return a.LedTo != isolate.LedToBroker })
-	switch m := &r.Draft.Manifest; {
+	switch m := &r.svc.Draft.Manifest; {
 	case len(uses) == 0:
 	case r.hasBrokerVariables(): // that variable would lead to the receiver
 		return false
-	case r.Destination().MayBeCache && r.SideServiceCommand(uses[0]) != nil:
+	case r.svc.Destination().MayBeCache && r.supplier.SideServiceCommand(uses[0]) != nil:
 		for _, a := range uses {
-			if !slices.ContainsFunc(r.Caches, func(known isolate.Attempt) bool { return known.Port == a.Port }) {
-				r.Caches = append(r.Caches, a)
+			if !slices.ContainsFunc(r.supplier.Caches, func(known isolate.Attempt) bool { return known.Port == a.Port }) {
+				r.supplier.Caches = append(r.supplier.Caches, a)
 			}
-			r.outcome.noteServer(string(faults.Broker), manifest.ServiceKey(supply.SideServiceName(a)))
+			r.renames.NoteServer(string(faults.Broker), manifest.ServiceKey(supply.SideServiceName(a)))
 		}
 	case slices.ContainsFunc(uses, func(a isolate.Attempt) bool { return a.Addr() != uses[0].Addr() }): // a destination has one address
 		return false
 	default:
-		key := r.PutDestination(uses[0])
+		key := r.supplier.PutDestination(uses[0])
 		m.Destinations[faults.Server(key).DestinationName()] = manifest.Destination{Broker: m.Broker, Address: uses[0].Addr()}
-		r.Draft.Note(key, "The service connected to this broker, and sent it no message.")
-		r.outcome.noteServer(string(faults.Broker), string(key))
+		r.svc.Draft.Note(key, "The service connected to this broker, and sent it no message.")
+		r.renames.NoteServer(string(faults.Broker), string(key))
 	}
 	return true
 }

@@ -1,4 +1,4 @@
-// Package record is the stage of init that takes the owner's requests. It runs all processes meanwhile, and gives each the role that
+// Package record is the second stage of init. It takes the owner's requests. It runs all processes meanwhile, and gives each the role that
 // fits what it did.
 package record
 
@@ -14,17 +14,17 @@ import (
 	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
-	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
-	"github.com/outboxtest/outboxtest/internal/onboard/record/capture"
-	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/supply"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/request/har"
+	"github.com/outboxtest/outboxtest/internal/sweep/routes"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/trial/capture"
 )
 
 // Options say who sends the requests of a recording, and where.
@@ -38,7 +38,8 @@ type Options struct {
 	ShowOutput func(line string)
 	// AwaitEnter is used if there is no command. It returns an error when the input or the context has ended.
 	AwaitEnter func(context.Context) error
-	NewPlayer  PlayerMaker
+	// StartsOver is [supply.Supplier.StartsOver].
+	StartsOver func(supply.Lack) bool
 }
 
 // Error is a reason for which nothing could be recorded, and which the user can remove.
@@ -46,11 +47,12 @@ type Error struct{ error }
 
 // Recorder takes the requests of a service from its owner, or sends those of a list. One recording lasts through several starts of the service.
 type Recorder struct {
-	*supply.Supplier
-	options Options
-	session *session.Session
-	proxy   *capture.Proxy
-	command *proc.Process
+	svc      *service.Service
+	supplier *supply.Supplier
+	options  Options
+	session  *session.Session
+	proxy    *capture.Proxy
+	command  *proc.Process
 	// offerCount counts the starts that have got requests of this recording.
 	offerCount int
 	last       offerEnd
@@ -67,11 +69,7 @@ type Recorder struct {
 	// startsAppFirst means that the other processes wait for the app.
 	startsAppFirst, hasAskedForRelay bool
 
-	// These fields hold the result of [Recorder.Record].
-	exchanges   []har.Exchange
-	offeredPort int
-	found       *watch.Findings
-	outcome     Outcome
+	renames routes.Renames
 }
 
 // offerEnd says what has ended one start during a recording.
@@ -81,6 +79,8 @@ type offerEnd struct {
 	unusable error
 	seen     *activity
 	observed *trial.Observed
+	// player is nil unless this start may serve as the pass.
+	player *routes.Player
 	// watchedList has the requests of a list as the player has seen them.
 	watchedList []manifest.Request
 	// lostByRestart says what this start lacks of an earlier one, although it has got the same requests.
@@ -94,17 +94,18 @@ type offerEnd struct {
 }
 
 // New takes the service's port at once, if the folder names it. Call it after [service.Service.Propose], and close the result.
-func New(sup *supply.Supplier, o Options) (*Recorder, error) {
-	r := &Recorder{Supplier: sup, options: o}
+func New(svc *service.Service, o Options) (*Recorder, error) {
+	r := &Recorder{svc: svc, supplier: supply.New(svc), options: o}
+	r.supplier.StartsOver = o.StartsOver
 	if !o.WaitsForOwner {
 		return r, nil
 	}
-	return r, r.listen(r.AppPort())
+	return r, r.listen(r.svc.AppPort())
 }
 
 // listen takes the port at which the owner reaches a service that listens on appPort, which is 0 if it is not known yet.
 func (r *Recorder) listen(appPort int) (err error) {
-	port := cmp.Or(r.options.Port, r.App().PublishedPort, appPort)
+	port := cmp.Or(r.options.Port, r.svc.App().PublishedPort, appPort)
 	if port == 0 || r.proxy != nil && r.proxy.Port == port {
 		return nil
 	}
@@ -135,107 +136,103 @@ func (r *Recorder) Close() {
 	}
 	if r.proxy != nil {
 		r.proxy.Close()
-		r.exchanges, r.offeredPort = r.proxy.Exchanges(), r.proxy.UsedPort()
 	}
 	r.command, r.proxy = nil, nil
 }
 
-// Sent returns those requests of the list that have worked in the last start.
-func (r *Recorder) Sent() []manifest.Request { return r.found.Sent.Requests }
-
-// HasSeenOutput reports whether the last start has sent any message.
-func (r *Recorder) HasSeenOutput() bool { return r.last.seen.sentInAll() > 0 }
-
-// FailureWithoutRoute says what to do if no route of the requests can be judged.
-func (r *Recorder) FailureWithoutRoute() *diagnosis.Failure {
-	switch sent := r.found.Sent; {
-	case r.HasSeenOutput():
-		return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has an output that can be judged", Fix: "remove the reasons above, or give another request"}
-	case r.options.WaitsForOwner, sent.HasRows:
-		return &diagnosis.Failure{Step: diagnosis.Event, What: "no request has led to a message, a call, a mail or a job",
-			Fix: "if another process publishes the events or runs the jobs, give its command with --relay"}
-	case sent.Redirect != "":
-		return &diagnosis.Failure{Step: diagnosis.Committed, What: "the service answered with " + sent.Redirect + ", and added no row to the trial's database",
-			Fix: "if that is a login page, log in with --setup; otherwise correct the request's path and fields"}
+// Record takes the requests, and frees the port. Unless the service has failed, the draft then describes the processes and the servers
+// with which those requests work.
+func (r *Recorder) Record(ctx context.Context, s *session.Session) (result Result, err error) {
+	defer r.Close()
+	r.session = s
+	if err := r.supplier.TryDatabaseSettings(ctx, s); err != nil {
+		return result, err
 	}
-	return &diagnosis.Failure{Step: diagnosis.Committed, What: "the service accepted the requests, but changed no row in the trial's database",
-		Fix: "give a request that saves something, and give the service the database's address with --env 'NAME={{.Database.URL}}'"}
+	r.svc.PresumeSchema()
+	r.svc.TakePortOfCommand()
+	r.svc.AddAllProcesses()
+	found, err := r.record(ctx)
+	if err != nil {
+		return result, err
+	}
+	result = r.endRequests()
+	if found.Setup != nil {
+		r.svc.Draft.Manifest.Setup = found.Setup
+	}
+	r.supplier.TakeServers(found)
+	switch {
+	case found.Failure != nil:
+		r.supplier.SuggestRealAnswer(found)
+	case found.WasStopped:
+		return result, Error{errors.New("the service still lacks a server or a topic after many starts; name them with --broker-kind, --topic or --service")}
+	default:
+		r.completeDraft(found, &result)
+		err = r.last.unusable
+	}
+	result.Found, result.NotReproduced, result.Supplied = found, r.supplier.NotReproduced(s), r.supplier.Supplied()
+	result.LearnedFlags, result.TriedRequests = r.supplier.LearnedFlags(found), r.supplier.TriedRequests()
+	return result, err
 }
 
-// Exchanges returns the requests of [Recorder.Record], with the answers of its last start.
-func (r *Recorder) Exchanges() []har.Exchange { return r.exchanges }
+// endRequests closes the port, and returns what its clients have done.
+func (r *Recorder) endRequests() (result Result) {
+	result.CommandFailure = r.commandFailure()
+	if result.CommandFailure != "" {
+		r.tell("record", "%s. The requests so far are tested, but no run can pass until it succeeds.", result.CommandFailure)
+	}
+	proxy := r.proxy
+	r.Close()
+	if proxy == nil {
+		return result
+	}
+	result.Exchanges, result.OfferedPort = proxy.Exchanges(), proxy.UsedPort()
+	if result.OfferedPort != proxy.Port {
+		r.tell("record", "The requests went to port %d, so the service was offered there too.", result.OfferedPort)
+	}
+	return result
+}
 
-// OfferedPort returns the port at which the clients of [Recorder.Record] have reached the service.
-func (r *Recorder) OfferedPort() int { return r.offeredPort }
-
-// LastStart returns what the last start of [Recorder.Record] has shown, such as the refused connections.
-func (r *Recorder) LastStart() *watch.Findings { return r.found }
-
-// Record takes the owner's requests, and frees the port. The draft then describes the processes and the servers with which those
-// requests work. The findings are nil unless the service has failed.
-func (r *Recorder) Record(ctx context.Context, s *session.Session) (_ *watch.Findings, err error) {
-	r.session = s
-	r.PresumeSchema()
-	r.TakePortOfCommand()
-	r.AddAllProcesses()
-	r.found, err = r.record(ctx)
-	if r.outcome.CommandFailure = r.commandFailure(); r.outcome.CommandFailure != "" {
-		r.tell("record", "%s. The requests so far are tested, but no run can pass until it succeeds.", r.outcome.CommandFailure)
-	}
-	if r.proxy != nil && r.proxy.UsedPort() != r.proxy.Port {
-		r.tell("record", "The requests went to port %d, so the service was offered there too.", r.proxy.UsedPort())
-	}
-	if r.Close(); err != nil {
-		return nil, err
-	}
-	found := r.found
-	if found.Setup != nil {
-		r.Draft.Manifest.Setup = found.Setup
-	}
-	if r.TakeServers(found); found.Failure != nil {
-		r.SuggestRealAnswer(found)
-		return found, nil
-	}
-	if found.WasStopped {
-		return nil, Error{errors.New("the service still lacks a server or a topic after many starts; name them with --broker-kind, --topic or --service")}
-	}
-	r.outcome.LeftOut = slices.Concat(r.RequestsToOtherPorts(), found.Sent.LeftOut, r.Plan.LeftOut)
-	r.NoteLeftOut(service.RequestsKey, r.outcome.LeftOut)
+// completeDraft gives each process and each server the place that fits what it did in a start that has worked.
+func (r *Recorder) completeDraft(found *watch.Findings, result *Result) {
+	result.HasSeenOutput, result.LeftOut = r.last.seen.sentInAll() > 0, slices.Concat(r.svc.RequestsToOtherPorts(), found.Sent.LeftOut, r.svc.Plan.LeftOut)
+	r.svc.NoteLeftOut(service.RequestsKey, result.LeftOut)
 	for _, name := range found.ServicesWithQueues {
-		r.Tell(service.LabelLeftOut, "The side service "+name+" may hold a job queue. Its jobs are not judged, because the consumers are tested on one broker.")
+		r.svc.Tell(service.LabelLeftOut, "The side service "+name+" may hold a job queue. Its jobs are not judged, because the consumers are tested on one broker.")
 	}
-	r.TakeConsumers(found)
+	r.supplier.TakeConsumers(found)
 	r.dropUndialedReceivers(found.Attempts)
 	r.assignRoles(r.last.seen)
 	whyTopics := r.takeTopicsOfRelay(found.Destinations)
 	r.chooseFirstDestination(found.Attempts, r.last.seen)
 	r.dropUnusedBroker(found.Attempts, r.last.seen)
-	r.ApplyEnv()
-	r.ListNotStarted()
-	r.outcome.WhyOutdated = cmp.Or(r.whyOutdated(found.Attempts), whyTopics)
-	return nil, r.last.unusable
+	r.svc.ApplyEnv()
+	r.svc.ListNotStarted()
+	result.WhyOutdated = cmp.Or(r.whyOutdated(found), whyTopics)
+	if result.WhyOutdated == "" {
+		result.Pass = &routes.Recording{Player: r.last.player, CommandFailure: result.CommandFailure, Renames: r.renames}
+	}
 }
 
 // startOnce starts the service, and lets it get the requests.
 func (r *Recorder) startOnce(ctx context.Context) (*watch.Findings, error) {
-	target, err := r.Target()
+	target, err := r.svc.Target()
 	if err != nil {
 		return nil, err
 	}
-	r.Tell(service.LabelStep, "starting the service, with "+r.Database().DisplayName+" and "+r.Destination().DisplayName)
-	seen, o := newActivity(), r.OptionsFor(target)
+	r.svc.Tell(service.LabelStep, "starting the service, with "+r.svc.Database().DisplayName+" and "+r.svc.Destination().DisplayName)
+	seen, o := newActivity(), r.supplier.OptionsFor(target)
 	r.last = offerEnd{seen: seen, callsConsumer: target.CallsConsumer()}
 	o.Operate, o.OnTraffic = r.offerToOwner, seen.observe
 	if !r.options.WaitsForOwner {
-		o.Survey = r.SurveyOptions()
+		o.Survey = r.svc.SurveyOptions()
 	}
-	if r.options.WaitsForOwner || isFinalList(r.List) {
+	if r.options.WaitsForOwner || isFinalList(r.svc.List) {
 		o.System = trial.BootAndKeep
 	}
 	o.ShouldStop = func(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
 		r.drafting.Lock()
 		defer r.drafting.Unlock()
-		return r.last.whyRestart != "" || r.ShouldRestart(attempts, uses) || r.lacksReceiver(attempts)
+		return r.last.whyRestart != "" || r.supplier.ShouldRestart(attempts, uses) || r.lacksReceiver(attempts)
 	}
 	o.NeedsOwnDatabase, o.TakePort = whileLocked(&r.drafting, o.NeedsOwnDatabase), whileLocked(&r.drafting, o.TakePort)
 	found, err := watch.BuildAndObserve(ctx, r.session, o)
@@ -248,11 +245,11 @@ func (r *Recorder) startOnce(ctx context.Context) (*watch.Findings, error) {
 	found.Attempts = seen.withoutCallsToSelf(found.Attempts)
 	found.LacksTables = found.LacksTables || r.last.lacksTables
 	found.FailIfConsumerMissesTable()
-	if lacksServer := r.last.whyRestart != "" || len(r.MissingReceivers(found.Attempts)) > 0; lacksServer && found.OtherPort == 0 { // the service is not to blame for a refused call
+	if lacksServer := r.last.whyRestart != "" || len(r.supplier.MissingReceivers(found.Attempts)) > 0; lacksServer && found.OtherPort == 0 { // the service is not to blame for a refused call
 		found.Failure, found.WasStopped, found.Plan = nil, true, nil
 	}
 	if found.Failure != nil {
-		err = r.NoteFailure(found)
+		err = r.supplier.NoteFailure(found)
 	}
 	return found, err
 }
@@ -270,12 +267,12 @@ func (r *Recorder) startUntilSettled(ctx context.Context) (*watch.Findings, erro
 			why, err = r.revise(ctx, found)
 		}
 		if why == "" && err == nil && found.Plan != nil {
-			why, err = r.TakePlan(ctx, *found.Plan)
+			why, err = r.supplier.TakePlan(ctx, *found.Plan)
 		}
 		if why == "" || err != nil {
 			return found, err
 		}
-		r.Tell(service.LabelRetry, why)
+		r.svc.Tell(service.LabelRetry, why)
 	}
 }
 
@@ -289,7 +286,7 @@ func whileLocked[T any](mu *sync.Mutex, ask func(T) bool) func(T) bool {
 
 // lacksReceiver is false while the processes start, because one may dial a port on which it is about to listen.
 func (r *Recorder) lacksReceiver(attempts []isolate.Attempt) bool {
-	return r.last.seen.arePortsKnown.Load() && len(r.MissingReceivers(r.last.seen.withoutCallsToSelf(attempts))) > 0
+	return r.last.seen.arePortsKnown.Load() && len(r.supplier.MissingReceivers(r.last.seen.withoutCallsToSelf(attempts))) > 0
 }
 
 // revise returns why the service is started again, or "". It supplies all that it can at once, because the clients wait for each start.
@@ -301,18 +298,18 @@ func (r *Recorder) revise(ctx context.Context, f *watch.Findings) (why string, e
 		reasons = append(reasons, "The service may not have waited for the start of its server. "+r.last.slowServer)
 	}
 	if r.last.lacksSTARTTLS || !f.WasStopped && r.mayLackSTARTTLS(r.last.seen) {
-		reasons = append(reasons, r.OfferTLS("The service connected to a mail server that offered no TLS, and sent no mail."))
+		reasons = append(reasons, r.svc.OfferTLS("The service connected to a mail server that offered no TLS, and sent no mail."))
 	}
-	reasons = slices.Concat(reasons, r.FitFurtherTopics(f.FurtherUses), r.supplyReceivers(f.Attempts))
+	reasons = slices.Concat(reasons, r.supplier.FitFurtherTopics(f.FurtherUses), r.supplyReceivers(f.Attempts))
 	switch {
-	case r.ShouldRestart(f.Attempts, f.Destinations), f.OtherPort != 0:
-		why, err = r.Revise(ctx, f)
+	case r.supplier.ShouldRestart(f.Attempts, f.Destinations), f.OtherPort != 0:
+		why, err = r.supplier.Revise(ctx, f)
 	case len(reasons) > 0:
 	case f.Failure == nil && !f.WasStopped:
 		why, err = r.reviseWorkingService(ctx, f)
 	default:
 		if why = r.moveFinishedProcess(f.FailedProgram, r.last.seen); why == "" {
-			why, err = r.Revise(ctx, f)
+			why, err = r.supplier.Revise(ctx, f)
 		}
 		if why == "" && err == nil && f.Failure != nil {
 			why = r.leaveOutFailedProcess(f, r.last.seen)
@@ -322,25 +319,25 @@ func (r *Recorder) revise(ctx context.Context, f *watch.Findings) (why string, e
 }
 
 func (r *Recorder) reviseWorkingService(ctx context.Context, f *watch.Findings) (why string, _ error) {
-	r.SettleDotenv(f)
+	r.supplier.SettleDotenv(f)
 	if why := r.useQueueAsBroker(f); why != "" || r.last.unusable != nil {
 		return why, nil
 	}
-	isSilent := !r.HasSeenOutput() && f.Plan == nil // a survey does not wait for a slow relay
+	isSilent := r.last.seen.sentInAll() == 0 && f.Plan == nil // a survey does not wait for a slow relay
 	if isSilent {
-		why = r.AdaptToSilence(f)
+		why = r.supplier.AdaptToSilence(f)
 	}
 	if isSilent && why == "" {
-		why = r.addRelayToSilentService(r.UntriedRelays, r.last.seen)
+		why = r.addRelayToSilentService(r.svc.UntriedRelays, r.last.seen)
 	}
-	if isSilent && why == "" && r.LacksRelayProcess() && !r.last.seen.hasWorker() && !r.hasAskedForRelay {
+	if isSilent && why == "" && r.svc.LacksRelayProcess() && !r.last.seen.hasWorker() && !r.hasAskedForRelay {
 		r.hasAskedForRelay = true
-		if why, err := r.AskFor(ctx, service.Relay); why != "" || err != nil {
+		if why, err := r.supplier.AskFor(ctx, service.Relay); why != "" || err != nil {
 			return why, err
 		}
 	}
 	if why == "" {
-		why = r.LeaveDotenv(f.DotenvReaders, false)
+		why = r.svc.LeaveDotenv(f.DotenvReaders, false)
 	}
 	return why, nil
 }
@@ -385,7 +382,7 @@ func whyUnusable(exchanges []har.Exchange) error {
 func (r *Recorder) tell(label, format string, args ...any) {
 	r.printing.Lock()
 	defer r.printing.Unlock()
-	r.Tell(label, fmt.Sprintf(format, args...))
+	r.svc.Tell(label, fmt.Sprintf(format, args...))
 }
 
 // invite says where the service is, and starts the command.
@@ -400,7 +397,7 @@ func (r *Recorder) invite(ctx context.Context) (err error) {
 		r.tell("record", "The service is at http://localhost:%d until %s has ended.", r.proxy.Port, r.options.Command[0])
 		spec := proc.Spec{Name: "the command after --", Argv: r.options.Command, Guard: r.session.Guard, OnLine: r.showOutput}
 		// The command outlives this start of the service.
-		r.command, err = r.proxy.StartCommand(context.WithoutCancel(ctx), spec, r.Draft.Manifest.Isolate, r.session.RoleCommand)
+		r.command, err = r.proxy.StartCommand(context.WithoutCancel(ctx), spec, r.svc.Draft.Manifest.Isolate, r.session.RoleCommand)
 	}
 	if err != nil {
 		return Error{err}

@@ -9,36 +9,44 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
-	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/servicetest"
-	"github.com/outboxtest/outboxtest/internal/onboard/supply"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/request/har"
 )
+
+func recorderOf(t *testing.T, svc *service.Service) *Recorder {
+	t.Helper()
+	r, err := New(svc, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
 
 func draftToRecord(t *testing.T, workers string, given map[service.Part]string) *Recorder {
 	t.Helper()
-	in := &Recorder{Supplier: supply.New(servicetest.In(t, map[string]string{"blog/requirements.txt": "", "blog/b.py": "", "Procfile": "web: python3 s.py\n" + workers, "s.py": ""}))}
+	in := recorderOf(t, servicetest.In(t, map[string]string{"blog/requirements.txt": "", "blog/b.py": "", "Procfile": "web: python3 s.py\n" + workers, "s.py": ""}))
 	for part, text := range given {
-		if err := in.Set(part, text); err != nil {
+		if err := in.svc.Set(part, text); err != nil {
 			t.Fatal(err)
 		}
 	}
-	in.Propose()
-	in.Prepare(true)
-	in.AddAllProcesses()
+	in.svc.Propose()
+	in.svc.Prepare(true)
+	in.svc.AddAllProcesses()
 	validManifest(t, in)
 	return in
 }
 
 func validManifest(t *testing.T, in *Recorder) manifest.Manifest {
 	t.Helper()
-	if _, err := in.Target(); err != nil {
+	if _, err := in.svc.Target(); err != nil {
 		t.Fatal(err)
 	}
-	return in.Draft.Manifest
+	return in.svc.Draft.Manifest
 }
 
 func TestARecordedProcessGetsTheRoleOfWhatItDid(t *testing.T) {
@@ -87,10 +95,10 @@ func TestTheMostUsedReceiverReplacesAnUnusedBroker(t *testing.T) {
 		"nats[http smtp]": {mail: 2, faults.Broker: 1},
 	} {
 		in := draftToRecord(t, "", nil)
-		if in.supplyReceivers(attempts); len(in.MissingReceivers(attempts)) > 0 {
+		if in.supplyReceivers(attempts); len(in.supplier.MissingReceivers(attempts)) > 0 {
 			t.Error("one restart has not supplied all receivers")
 		}
-		in.TakeServers(&watch.Findings{Attempts: attempts})
+		in.supplier.TakeServers(&watch.Findings{Attempts: attempts})
 		in.chooseFirstDestination(attempts, &activity{sentByServer: sent})
 		m := validManifest(t, in)
 		if got := fmt.Sprint(m.Broker.Kind, manifest.DestinationNames(m)); got != want || !m.TLS {
@@ -119,7 +127,7 @@ func TestOnlyAReceiverThatIsNeededStays(t *testing.T) {
 	own, needed, fallback := call("app", 9000), call("app", 9001), call("app", 9002)
 	in.supplyReceivers(seen.withoutCallsToSelf([]isolate.Attempt{own, needed, fallback}))
 	in.dropUndialedReceivers([]isolate.Attempt{own, needed})
-	if got := in.Draft.Manifest.Destinations; len(got) != 1 || !strings.HasSuffix(got["http"].Address, ":9001") {
+	if got := in.svc.Draft.Manifest.Destinations; len(got) != 1 || !strings.HasSuffix(got["http"].Address, ":9001") {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -127,8 +135,8 @@ func TestOnlyAReceiverThatIsNeededStays(t *testing.T) {
 func TestAGivenCommandSuppliesItsPort(t *testing.T) {
 	for command, want := range map[string]int{"gunicorn shop -b 127.0.0.1:8010 -t 90": 8010, "python3 shop.py --db-port 5432": 0} {
 		in := draftToRecord(t, "", map[service.Part]string{service.Start: command})
-		if in.TakePortOfCommand(); in.Draft.Manifest.App.Port != want {
-			t.Errorf("%s: got %d", command, in.Draft.Manifest.App.Port)
+		if in.svc.TakePortOfCommand(); in.svc.Draft.Manifest.App.Port != want {
+			t.Errorf("%s: got %d", command, in.svc.Draft.Manifest.App.Port)
 		}
 	}
 }
@@ -137,7 +145,7 @@ func TestOnlyASilentServiceGetsAnUndeployedRelay(t *testing.T) {
 	for sentCount := range 2 {
 		in := draftToRecord(t, "", nil)
 		in.addRelayToSilentService([]hints.Proposal{{Text: "./send", Command: []string{"./send"}}}, &activity{sentCount: sentCount})
-		if relay := in.Draft.Manifest.Relay; relay.InApp != (sentCount > 0) {
+		if relay := in.svc.Draft.Manifest.Relay; relay.InApp != (sentCount > 0) {
 			t.Errorf("after %d messages, the relay is %v", sentCount, relay.Start)
 		}
 	}

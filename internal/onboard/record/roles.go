@@ -17,77 +17,77 @@ import (
 
 // addRelayToSilentService starts the likeliest relay that nothing deploys, if the requests have led to no message at all.
 func (r *Recorder) addRelayToSilentService(relays []hints.Proposal, seen *activity) (why string) {
-	running := slices.Clone(r.Sweepers)
-	for _, c := range manifest.StartedConsumers(r.Draft.Manifest) {
-		p, _ := r.ProcessOf(c.Key)
+	running := slices.Clone(r.svc.Sweepers)
+	for _, c := range manifest.StartedConsumers(r.svc.Draft.Manifest) {
+		p, _ := r.svc.ProcessOf(c.Key)
 		running = append(running, p)
 	}
 	i := slices.IndexFunc(relays, func(p hints.Proposal) bool { return !slices.ContainsFunc(running, hints.Deployed{Proposal: p}.Is) })
-	if i < 0 || seen.sentInAll() > 0 || !r.LacksRelayProcess() {
+	if i < 0 || seen.sentInAll() > 0 || !r.svc.LacksRelayProcess() {
 		return ""
 	}
-	if why = r.UseAsRelay(relays[i]); relays[i].InactiveProfiles != nil { // the rest of its profile belongs to it
-		r.AddAllProcesses()
+	if why = r.svc.UseAsRelay(relays[i]); relays[i].InactiveProfiles != nil { // the rest of its profile belongs to it
+		r.svc.AddAllProcesses()
 	}
 	return why
 }
 
 // assignRoles leaves only those processes as consumers that have behaved as such. The one that has sent most becomes the relay.
 func (r *Recorder) assignRoles(seen *activity) {
-	others := slices.DeleteFunc(manifest.StartedConsumers(r.Draft.Manifest), func(c manifest.ConsumerProgram) bool { return r.staysConsumer(c, seen) })
+	others := slices.DeleteFunc(manifest.StartedConsumers(r.svc.Draft.Manifest), func(c manifest.ConsumerProgram) bool { return r.staysConsumer(c, seen) })
 	slices.SortStableFunc(others, func(a, b manifest.ConsumerProgram) int {
 		return cmp.Or(seen.of(b.Key).sentCount-seen.of(a.Key).sentCount, seen.of(b.Key).writeCount-seen.of(a.Key).writeCount)
 	})
 	r.reviseProposedRelay(seen.of(manifest.RoleRelay), len(others) > 0 && seen.of(others[0].Key).sentCount > 0)
 	for _, c := range others {
 		mayRunJobs := seen.sentInAll() == 0 && seen.of(c.Key).writeCount > 0
-		r.MoveConsumer(c, seen.of(c.Key).sentCount > 0 || mayRunJobs || r.IsGivenConsumer(c.Key))
-		r.outcome.noteRole(faults.Role(c.Key), faults.Relay) // or a process beside the publisher, which sends alike
+		r.svc.MoveConsumer(c, seen.of(c.Key).sentCount > 0 || mayRunJobs || r.svc.IsGivenConsumer(c.Key))
+		r.renames.NoteRole(faults.Role(c.Key), faults.Relay) // or a process beside the publisher, which sends alike
 	}
 }
 
 func (r *Recorder) staysConsumer(c manifest.ConsumerProgram, seen *activity) bool {
-	needsOwnImage := !seen.of(c.Key).hasFinished && !r.CanRunBeside(r.ProposedConsumers[c.Key])
+	needsOwnImage := !seen.of(c.Key).hasFinished && !r.svc.CanRunBeside(r.svc.ProposedConsumers[c.Key])
 	switch p := seen.of(c.Key); {
 	case p.hasDeliveries, c.Database != nil: // no other role can have a database of its own
 		return true
 	// A process beside the publisher has neither a network nor an image of its own.
 	case p.sentCount == 0 && (seen.sharesPort(c.Key) || needsOwnImage):
 		return true
-	case !r.IsGivenConsumer(c.Key):
+	case !r.svc.IsGivenConsumer(c.Key):
 		return p.hasSubscribed && p.sentCount == 0
-	case r.Draft.Manifest.CallsConsumer(), r.destinationOfConsumer(seen) != "":
+	case r.svc.Draft.Manifest.CallsConsumer(), r.destinationOfConsumer(seen) != "":
 		return true
 	default:
-		return p.hasSubscribed || p.usesBroker && !r.IsCacheOnTrial()
+		return p.hasSubscribed || p.usesBroker && !r.svc.IsCacheOnTrial()
 	}
 }
 
 // reviseProposedRelay frees the relay's role if only its name has given it to a process.
 func (r *Recorder) reviseProposedRelay(did programActivity, hasOtherSender bool) {
-	m, p := &r.Draft.Manifest, r.ProposedRelay
-	i := slices.IndexFunc(r.Folder.Deployed, func(d hints.Deployed) bool { return d.Is(p) })
+	m, p := &r.svc.Draft.Manifest, r.svc.ProposedRelay
+	i := slices.IndexFunc(r.svc.Folder.Deployed, func(d hints.Deployed) bool { return d.Is(p) })
 	switch onlyReceives := did.hasDeliveries && !did.hasPublished; {
-	case i < 0, len(r.GivenEnvByKey[manifest.RoleRelay]) > 0:
+	case i < 0, len(r.svc.GivenEnvByKey[manifest.RoleRelay]) > 0:
 	case onlyReceives && m.Relay.Every == 0 && m.Consumer == nil:
-		r.UseProposal(service.Relay, hints.Proposal{})
-		r.outcome.noteRole(faults.Relay, faults.Role(r.AddProcessAsConsumer(r.Folder.Deployed[i])))
+		r.svc.UseProposal(service.Relay, hints.Proposal{})
+		r.renames.NoteRole(faults.Relay, faults.Role(r.svc.AddProcessAsConsumer(r.svc.Folder.Deployed[i])))
 	case did.sentCount == 0 && hasOtherSender:
-		r.UseProposal(service.Relay, hints.Proposal{})
-		r.PlaceProcess(p, false)
+		r.svc.UseProposal(service.Relay, hints.Proposal{})
+		r.svc.PlaceProcess(p, false)
 	}
 }
 
 // moveFinishedProcess finds another place for a process that has exited with status 0, which a consumer must not do.
 func (r *Recorder) moveFinishedProcess(key string, seen *activity) (why string) {
-	for _, c := range manifest.StartedConsumers(r.Draft.Manifest) {
+	for _, c := range manifest.StartedConsumers(r.svc.Draft.Manifest) {
 		if c.Key != key || !seen.of(key).hasFinished || r.staysConsumer(c, seen) {
 			continue
 		}
-		isNamedAsRelay := slices.ContainsFunc(r.Folder.Relays, hints.Deployed{Proposal: r.ProposedConsumers[key]}.Is)
-		becomesRelay := r.LacksRelayProcess() && (isNamedAsRelay || r.IsGivenConsumer(key))
-		if r.MoveConsumer(c, becomesRelay); becomesRelay {
-			r.AssumePeriod()
+		isNamedAsRelay := slices.ContainsFunc(r.svc.Folder.Relays, hints.Deployed{Proposal: r.svc.ProposedConsumers[key]}.Is)
+		becomesRelay := r.svc.LacksRelayProcess() && (isNamedAsRelay || r.svc.IsGivenConsumer(key))
+		if r.svc.MoveConsumer(c, becomesRelay); becomesRelay {
+			r.svc.AssumePeriod()
 			return service.FlagName(key) + " has exited with status 0, so outboxtest runs it as a scheduler would."
 		}
 		return service.FlagName(key) + " has exited with status 0, so it runs once at each start."
@@ -100,10 +100,10 @@ func (r *Recorder) leaveOutFailedProcess(f *watch.Findings, seen *activity) (why
 	key := f.FailedProgram
 	did := seen.of(key)
 	hasPart := did.hasDeliveries || did.hasSubscribed || did.sentCount > 0
-	if r.IsGivenConsumer(key) || hasPart || f.Consumers[key].MissingTableError != "" {
+	if r.svc.IsGivenConsumer(key) || hasPart || f.Consumers[key].MissingTableError != "" {
 		return ""
 	}
 	what, _, _ := strings.Cut(f.Failure.What, ";") // the rest quotes its log, which may have a secret
-	r.LeaveOutProcess(key, what)
+	r.svc.LeaveOutProcess(key, what)
 	return service.FlagName(key) + " is left out, because it does not run: " + f.Failure.What
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/servicetest"
-	"github.com/outboxtest/outboxtest/internal/onboard/supply"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -19,8 +18,8 @@ import (
 func TestAWorkerKeepsItsOwnNetworkIfTheRelayHasItsPort(t *testing.T) {
 	const key = "consumers.expirer"
 	for port, want := range map[int]bool{9090: true, 9091: false} {
-		in, seen := &Recorder{Supplier: supply.New(servicetest.Prepared(t, true, nil))}, newActivity()
-		in.ProposedConsumers[key] = hints.Proposal{Text: "expirer"}
+		in, seen := recorderOf(t, servicetest.Prepared(t, true, nil)), newActivity()
+		in.svc.ProposedConsumers[key] = hints.Proposal{Text: "expirer"}
 		seen.change(manifest.RoleRelay, func(p *programActivity) { p.listeningPorts = []int{9090} })
 		seen.change(key, func(p *programActivity) { p.listeningPorts = []int{port} })
 		if got := in.staysConsumer(manifest.ConsumerProgram{Key: key}, seen); got != want {
@@ -38,20 +37,20 @@ func TestAProcessWithAnotherImageNeverRunsBesideARole(t *testing.T) {
 		{"reaper.Dockerfile", "redis", "0 [reaper] []"},
 		{"reaper.Dockerfile", "smtp", "0 [] [reaper]"},
 	} {
-		in := &Recorder{Supplier: supply.New(servicetest.In(t, map[string]string{"compose.yaml": fmt.Sprintf(project, c.dockerfile), "Dockerfile": "FROM python", "reaper.Dockerfile": "FROM python"}))}
-		if _, err := in.UseImages(t.Context()); err != nil {
+		in := recorderOf(t, servicetest.In(t, map[string]string{"compose.yaml": fmt.Sprintf(project, c.dockerfile), "Dockerfile": "FROM python", "reaper.Dockerfile": "FROM python"}))
+		if _, err := in.svc.UseImages(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		in.Propose()
-		if err := in.Set(service.Relay, "app"); err != nil {
+		in.svc.Propose()
+		if err := in.svc.Set(service.Relay, "app"); err != nil {
 			t.Fatal(err)
 		}
-		in.Draft.Manifest.Broker.Kind = c.broker
-		in.Prepare(true)
-		in.AddAllProcesses()
+		in.svc.Draft.Manifest.Broker.Kind = c.broker
+		in.svc.Prepare(true)
+		in.svc.AddAllProcesses()
 		in.assignRoles(newActivity())
-		in.Finish()
-		m := in.Draft.Manifest
+		in.svc.Finish()
+		m := in.svc.Draft.Manifest
 		if got := fmt.Sprint(len(m.App.Beside), slices.Sorted(maps.Keys(m.Consumers)), slices.Sorted(maps.Keys(m.NotStarted))); got != c.want {
 			t.Errorf("%+v: got %s", c, got)
 		}
@@ -64,8 +63,8 @@ func TestOnlyAProcessWithoutAPartInTheEventsIsLeftOutForItsFailure(t *testing.T)
 		in := draftToRecord(t, "report: python3 s.py report", nil)
 		failed := &watch.Findings{FailedProgram: key, Failure: &diagnosis.Failure{What: "it exited; its log has a key"}, Consumers: map[string]*watch.ConsumerFindings{key: {}}}
 		in.leaveOutFailedProcess(failed, &activity{byProgram: map[string]programActivity{key: {hasDeliveries: hasDeliveries}}})
-		in.Finish()
-		if m := in.Draft.Manifest; (len(m.Consumers) > 0) != hasDeliveries || strings.HasSuffix(m.NotStarted["report"], ": it exited") == hasDeliveries {
+		in.svc.Finish()
+		if m := in.svc.Draft.Manifest; (len(m.Consumers) > 0) != hasDeliveries || strings.HasSuffix(m.NotStarted["report"], ": it exited") == hasDeliveries {
 			t.Errorf("with deliveries %t, the consumers are %v, and not started is %v", hasDeliveries, m.Consumers, m.NotStarted)
 		}
 	}

@@ -22,8 +22,8 @@ func (o *offer) startAll(ctx context.Context) error {
 	r := o.recorder
 	startOthers := func(ctx context.Context) error {
 		close(o.appStarted)
-		if o.Found.HasCreatedTables && o.KeepsSchema && len(o.Target.Schema.Run) == 0 { // the draft will say by app
-			if err := o.Live.TakeTablesAsSchema(ctx); err != nil {
+		if o.watcher.Found.HasCreatedTables && o.watcher.KeepsSchema && len(o.watcher.Target.Schema.Run) == 0 { // the draft will say by app
+			if err := o.watcher.Live.TakeTablesAsSchema(ctx); err != nil {
 				return err
 			}
 		}
@@ -35,40 +35,42 @@ func (o *offer) startAll(ctx context.Context) error {
 	if err := o.launchWorkersEarly(); err != nil {
 		return o.blameAppFirst(err)
 	}
-	if err := o.StartRoles(ctx, startOthers); err != nil {
+	if err := o.watcher.StartRoles(ctx, startOthers); err != nil {
 		return o.blameAppFirst(err)
 	}
 	o.noteProcesses()
 	o.seen.arePortsKnown.Store(true)
-	o.Live.BeginSchedule()
-	tables, err := o.Live.DB.Tables(ctx)
+	o.watcher.Live.BeginSchedule()
+	tables, err := o.watcher.Live.DB.Tables(ctx)
 	if err != nil {
 		return err
 	}
-	if r.last.lacksTables = len(tables) == 0 && !r.IsGiven(service.Schema.Key()); r.last.lacksTables {
+	if r.last.lacksTables = len(tables) == 0 && !r.svc.IsGiven(service.Schema.Key()); r.last.lacksTables {
 		return o.app.NewError(target.StageOrder, "has no tables", "")
 	}
-	o.ForgetMissingTable()
+	o.watcher.ForgetMissingTable()
 	if err := o.awaitSupply(ctx); err != nil {
 		return err
 	}
-	return o.Live.RememberStartups(ctx)
+	return o.watcher.Live.RememberStartups(ctx)
 }
 
 // hasTablesOfTrials is false if the manifest may come to say that the app creates them.
-func (o *offer) hasTablesOfTrials() bool { return !o.KeepsSchema || len(o.Target.Schema.Run) > 0 }
+func (o *offer) hasTablesOfTrials() bool {
+	return !o.watcher.KeepsSchema || len(o.watcher.Target.Schema.Run) > 0
+}
 
 // runSetupFirst runs a setup that needs no process. The recording then is what each later pass will be.
 func (o *offer) runSetupFirst(ctx context.Context) error {
 	needsProcess := func(s manifest.SetupStep) bool { return s.SQL == "" }
-	if len(o.Setup) == 0 || !o.hasTablesOfTrials() || slices.ContainsFunc(o.Setup, needsProcess) {
+	if len(o.watcher.Setup) == 0 || !o.hasTablesOfTrials() || slices.ContainsFunc(o.watcher.Setup, needsProcess) {
 		return nil
 	}
-	if err := o.RunSetup(ctx); err != nil {
+	if err := o.watcher.RunSetup(ctx); err != nil {
 		return err
 	}
-	o.Setup = nil
-	if db, ok := o.Live.DB.(database.Slotted); ok {
+	o.watcher.Setup = nil
+	if db, ok := o.watcher.Live.DB.(database.Slotted); ok {
 		if slots, err := db.Slots(ctx); err != nil || len(slots) > 0 { // only the setup of a trial puts them into its states
 			return err
 		}
@@ -79,11 +81,11 @@ func (o *offer) runSetupFirst(ctx context.Context) error {
 
 // launchWorkersEarly does nothing while init has to see which process opens .env.
 func (o *offer) launchWorkersEarly() error {
-	if o.recorder.startsAppFirst || !o.hasTablesOfTrials() || len(o.DotenvPaths) > 0 {
+	if o.recorder.startsAppFirst || !o.hasTablesOfTrials() || len(o.watcher.DotenvPaths) > 0 {
 		return nil
 	}
 	o.workersStartedAt = time.Now()
-	return o.Live.Instances.Start(faults.Relay, faults.Consumer)
+	return o.watcher.Live.Instances.Start(faults.Relay, faults.Consumer)
 }
 
 // blameAppFirst asks for another start if a worker has failed before the app was ready. It may need the app, or lack the same.
@@ -110,7 +112,7 @@ func (o *offer) hasAppStarted() bool {
 // isCallToApp lets a worker's HTTP call wait until the app's port is known.
 func (o *offer) isCallToApp(ctx context.Context, a isolate.Attempt) bool {
 	if a.Host == "localhost" && a.Role != manifest.RoleRelay && a.Port == o.recorder.portOfClients() {
-		o.Live.Instances.UsePublicPort(a.Port)
+		o.watcher.Live.Instances.UsePublicPort(a.Port)
 		return true
 	}
 	if faults.Role(a.Role).Base() != faults.Consumer || a.Protocol != isolate.ProtocolHTTP || o.hasAppStarted() {
@@ -121,5 +123,5 @@ func (o *offer) isCallToApp(ctx context.Context, a isolate.Attempt) bool {
 	case <-ctx.Done():
 		return false
 	}
-	return a.Port == o.Target.App.Port
+	return a.Port == o.watcher.Target.App.Port
 }

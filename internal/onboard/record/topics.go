@@ -34,18 +34,18 @@ type suppliedTopics struct {
 func (o *offer) supplyTopics(ctx context.Context, hasWaited bool) bool {
 	o.supplying.Lock()
 	defer o.supplying.Unlock()
-	uses := o.Uses()
+	uses := o.watcher.Uses()
 	askers := uses.RolesThatOnlyAsked(o.suppliedTopics().uses)
 	switch {
 	case len(askers) > 0 && !hasWaited:
 		return false
 	case slices.Contains(askers, faults.App) && o.isOpen.Load():
 		return false
-	case !o.Live.Instances.CanAddTopics() || !o.addTopics(ctx, uses):
+	case !o.watcher.Live.Instances.CanAddTopics() || !o.addTopics(ctx, uses):
 		return false
 	}
-	for _, in := range o.Live.Instances.WithRole(askers...) {
-		if in.Status().IsRunning && !in.HasSubscribed() && o.Live.Restart(in) != nil {
+	for _, in := range o.watcher.Live.Instances.WithRole(askers...) {
+		if in.Status().IsRunning && !in.HasSubscribed() && o.watcher.Live.Restart(in) != nil {
 			o.askForRestart("A process did not start again.")
 		}
 	}
@@ -54,16 +54,16 @@ func (o *offer) supplyTopics(ctx context.Context, hasWaited bool) bool {
 
 // supplyAfterExit reports whether the process is to start again, because it has got a topic that it had missed.
 func (o *offer) supplyAfterExit(ctx context.Context, in *target.Instance) bool {
-	role, uses := faults.Role(in.ID.Role).Base(), o.Uses()
+	role, uses := faults.Role(in.ID.Role).Base(), o.watcher.Uses()
 	mayHaveClient := role == faults.App && o.isOpen.Load()
-	if mayHaveClient || !uses.HasMissedAny(role) || !o.Live.Instances.CanAddTopics() {
+	if mayHaveClient || !uses.HasMissedAny(role) || !o.watcher.Live.Instances.CanAddTopics() {
 		return false
 	}
 	if _, hasExitedBefore := o.restarted.LoadOrStore(in.ID.String()+fmt.Sprint(len(uses)), true); hasExitedBefore {
 		return false
 	}
 	o.supplyTopics(ctx, true)
-	return !o.NeedsAnotherStart()
+	return !o.watcher.NeedsAnotherStart()
 }
 
 // awaitSupply returns when no topic is missing, and all that were restarted for one are ready. The app then counts as open.
@@ -77,7 +77,7 @@ func (o *offer) awaitSupply(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 		awaited, o.workersStartedAt = latest, time.Time{}
-		if err := o.Live.Start(ctx, faults.App); err != nil {
+		if err := o.watcher.Live.Start(ctx, faults.App); err != nil {
 			return err
 		}
 		if err := o.startWorkers(ctx); err != nil {
@@ -93,7 +93,7 @@ func (o *offer) addTopics(ctx context.Context, uses brokerkey.Uses) bool {
 	if o.isSupplyOver || r.last.whyRestart != "" {
 		return false
 	}
-	at, why := o.Live.Elapsed(), r.AddTopics(uses)
+	at, why := o.watcher.Live.Elapsed(), r.supplier.AddTopics(uses)
 	if why == "" || !o.createDraftedTopics(ctx, why) {
 		return false
 	}
@@ -105,7 +105,7 @@ func (o *offer) addTopics(ctx context.Context, uses brokerkey.Uses) bool {
 // refused publish, and restarts nothing.
 func (o *offer) supplyFurtherTopics(ctx context.Context) {
 	for wait.Sleep(ctx, watch.PollInterval) == nil {
-		for name, uses := range o.FurtherUses() {
+		for name, uses := range o.watcher.FurtherUses() {
 			if len(uses.RefusedTopics()) > 0 {
 				o.addFurtherTopics(ctx, name, uses)
 			}
@@ -120,7 +120,7 @@ func (o *offer) addFurtherTopics(ctx context.Context, name string, uses brokerke
 	if o.isSupplyOver || r.last.whyRestart != "" {
 		return
 	}
-	at, why := o.Live.Elapsed(), strings.Join(r.FitFurtherTopics(map[string]brokerkey.Uses{name: uses}), " ")
+	at, why := o.watcher.Live.Elapsed(), strings.Join(r.supplier.FitFurtherTopics(map[string]brokerkey.Uses{name: uses}), " ")
 	if why != "" && o.createDraftedTopics(ctx, why) {
 		r.last.furtherTopics = append(r.last.furtherTopics, suppliedTopics{at, why, uses})
 	}
@@ -129,7 +129,7 @@ func (o *offer) addFurtherTopics(ctx context.Context, name string, uses brokerke
 // createDraftedTopics reports whether it could, and otherwise asks for another start. It needs [Recorder.drafting].
 func (o *offer) createDraftedTopics(ctx context.Context, why string) bool {
 	r := o.recorder
-	if next, err := r.Target(); err != nil || o.Live.AddServers(ctx, next) != nil {
+	if next, err := r.svc.Target(); err != nil || o.watcher.Live.AddServers(ctx, next) != nil {
 		r.last.whyRestart = why
 		return false
 	}
@@ -156,12 +156,12 @@ func (o *offer) askForRestart(why string) {
 func (r *Recorder) takeTopicsOfRelay(uses brokerkey.Uses) (why string) {
 	uses = slices.Clone(uses)
 	for i, u := range uses {
-		isOfRelay := func(m route.Message) bool { return m.Topic == u.Name && r.outcome.ProgramOf(m.Program) == faults.Relay }
+		isOfRelay := func(m route.Message) bool { return m.Topic == u.Name && r.renames.ProgramOf(m.Program) == faults.Relay }
 		if u.Role == faults.Consumer && slices.ContainsFunc(r.last.observed.Sent(), isOfRelay) {
 			uses[i].Role = faults.Relay
 		}
 	}
-	if r.TakeTopics(uses) == "" || r.IsGiven(service.Topic.Key()) {
+	if r.supplier.TakeTopics(uses) == "" || r.svc.IsGiven(service.Topic.Key()) {
 		return ""
 	}
 	return "the broker did not keep the relay's messages during the recording"

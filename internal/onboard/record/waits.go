@@ -19,12 +19,12 @@ import (
 // startWorkers waits until each process has subscribed, or seems to be no consumer.
 func (o *offer) startWorkers(ctx context.Context) error {
 	o.workersStartedAt = cmp.Or(o.workersStartedAt, time.Now())
-	if err := o.Live.Start(ctx, faults.Relay, faults.Consumer); err != nil {
+	if err := o.watcher.Live.Start(ctx, faults.Relay, faults.Consumer); err != nil {
 		return err
 	}
-	return o.Await(ctx, watch.EventPatience, func() (bool, error) {
+	return o.watcher.Await(ctx, watch.EventPatience, func() (bool, error) {
 		o.noteSubscriptions()
-		return o.Target.CallsConsumer() || !slices.ContainsFunc(o.Consumers(), o.mayStillSubscribe), nil
+		return o.watcher.Target.CallsConsumer() || !slices.ContainsFunc(o.watcher.Consumers(), o.mayStillSubscribe), nil
 	})
 }
 
@@ -33,25 +33,25 @@ func (o *offer) mayStillSubscribe(c manifest.ConsumerProgram) bool {
 	switch p := o.seen.of(c.Key); {
 	case p.hasSubscribed:
 		return false
-	case p.usesBroker && whileLocked(&o.recorder.drafting, o.recorder.IsGivenConsumer)(c.Key) && !p.polls:
+	case p.usesBroker && whileLocked(&o.recorder.drafting, o.recorder.svc.IsGivenConsumer)(c.Key) && !p.polls:
 		return true
 	case p.polls && !p.usesBroker:
 		return false
-	case !p.polls && proc.IsAnyAtWork(o.InstanceOf(c.Key).LocalPIDs()):
+	case !p.polls && proc.IsAnyAtWork(o.watcher.InstanceOf(c.Key).LocalPIDs()):
 		o.workerLoadedAt = time.Now()
 	}
-	return time.Since(o.workersStartedAt) < outlook.SettlingTime+3*o.AppStartTime || time.Since(o.workerLoadedAt) < watch.QuietTime
+	return time.Since(o.workersStartedAt) < outlook.SettlingTime+3*o.watcher.AppStartTime || time.Since(o.workerLoadedAt) < watch.QuietTime
 }
 
 // noteSubscriptions takes the time only before the first message. A later subscription may have needed that message's topic.
 func (o *offer) noteSubscriptions() {
-	for _, c := range o.Consumers() {
-		if o.seen.of(c.Key).hasSubscribed || !o.InstanceOf(c.Key).HasSubscribed() {
+	for _, c := range o.watcher.Consumers() {
+		if o.seen.of(c.Key).hasSubscribed || !o.watcher.InstanceOf(c.Key).HasSubscribed() {
 			continue
 		}
 		o.seen.change(c.Key, func(p *programActivity) { p.hasSubscribed = true })
 		if count, _ := o.seen.sentTo(faults.Broker); count == 0 || !o.isOpen.Load() {
-			o.Found.Consumers[c.Key].TimeToSubscribe = time.Since(o.workersStartedAt)
+			o.watcher.Found.Consumers[c.Key].TimeToSubscribe = time.Since(o.workersStartedAt)
 		}
 	}
 }
@@ -62,17 +62,17 @@ func (o *offer) awaitLateWork(ctx context.Context, begin time.Time) error {
 	if o.player != nil && !o.mayHaveSlowSender() { // the player has watched for longer than usual relays take
 		return nil
 	}
-	o.OnProgress("waiting for what follows from the requests")
+	o.watcher.OnProgress("waiting for what follows from the requests")
 	if err := o.awaitSilence(ctx); err != nil {
 		return err
 	}
-	end, count := o.Live.Elapsed()+outlook.SlowestPollTime, o.seen.sentInAll()
-	err := o.Await(ctx, watch.EventPatience-time.Since(begin), func() (bool, error) {
+	end, count := o.watcher.Live.Elapsed()+outlook.SlowestPollTime, o.seen.sentInAll()
+	err := o.watcher.Await(ctx, watch.EventPatience-time.Since(begin), func() (bool, error) {
 		o.showEvents()
-		if hasWaitedEnough := time.Since(begin) > watch.UsualPollTime && !o.mayHaveSlowSender(); hasWaitedEnough || o.Live.Elapsed() >= end {
+		if hasWaitedEnough := time.Since(begin) > watch.UsualPollTime && !o.mayHaveSlowSender(); hasWaitedEnough || o.watcher.Live.Elapsed() >= end {
 			return true, nil
 		}
-		return false, o.Live.SkipWhileIdle(ctx, min(end, o.Live.Elapsed()+time.Minute))
+		return false, o.watcher.Live.SkipWhileIdle(ctx, min(end, o.watcher.Live.Elapsed()+time.Minute))
 	})
 	if err != nil || o.seen.sentInAll() == count {
 		return err
@@ -82,7 +82,7 @@ func (o *offer) awaitLateWork(ctx context.Context, begin time.Time) error {
 
 // mayHaveSlowSender reports whether the service, or one of its processes that takes no deliveries, has sent nothing yet.
 func (o *offer) mayHaveSlowSender() bool {
-	return o.seen.sentInAll() == 0 || slices.ContainsFunc(service.RolesBesideApp(o.Target.Manifest), func(key string) bool {
+	return o.seen.sentInAll() == 0 || slices.ContainsFunc(service.RolesBesideApp(o.watcher.Target.Manifest), func(key string) bool {
 		p := o.seen.of(key)
 		return p.sentCount == 0 && !p.hasSubscribed
 	})
@@ -91,7 +91,7 @@ func (o *offer) mayHaveSlowSender() bool {
 // awaitSilence waits until no message is sent. One in a while is a heartbeat.
 func (o *offer) awaitSilence(ctx context.Context) error {
 	count, changedAt := o.seen.sentInAll(), time.Now()
-	return o.Await(ctx, watch.EventPatience, func() (bool, error) {
+	return o.watcher.Await(ctx, watch.EventPatience, func() (bool, error) {
 		if n := o.seen.sentInAll(); n > count+1 {
 			count, changedAt = n, time.Now()
 		}

@@ -10,9 +10,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
-	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/request"
 	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
 )
 

@@ -3,8 +3,8 @@ package service
 import (
 	"slices"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/request"
 )
 
 // This file serves the flags that describe an order. init guesses no part of one.

@@ -7,10 +7,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/outboxtest/outboxtest/internal/onboard/request"
-	"github.com/outboxtest/outboxtest/internal/onboard/request/har"
-	"github.com/outboxtest/outboxtest/internal/onboard/request/httpfile"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/request"
+	"github.com/outboxtest/outboxtest/internal/spec/request/har"
+	"github.com/outboxtest/outboxtest/internal/spec/request/httpfile"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
-	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/request"
 )
 
 const (

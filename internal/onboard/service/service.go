@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
-	"github.com/outboxtest/outboxtest/internal/onboard/request"
-	"github.com/outboxtest/outboxtest/internal/onboard/request/survey"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
+	"github.com/outboxtest/outboxtest/internal/onboard/survey"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/request"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/targets"
 )

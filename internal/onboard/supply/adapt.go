@@ -22,7 +22,7 @@ func (sup *Supplier) adapt(ctx context.Context, f *watch.Findings) (why string, 
 		return sup.changeDatabase(ctx, a)
 	}
 	if why := sup.whyServerNeedsTLS(f); why != "" {
-		return sup.OfferTLS(why), nil
+		return sup.svc.OfferTLS(why), nil
 	}
 	if why := sup.tryNextGreeting(f.Attempts); why != "" {
 		return why, nil
@@ -69,7 +69,7 @@ func (sup *Supplier) AddStore(attempts []isolate.Attempt) (why string) {
 // adaptToFailure is [Supplier.adapt] for a service that has failed although it had every server that it asked for.
 func (sup *Supplier) adaptToFailure(ctx context.Context, f *watch.Findings) (why string, err error) {
 	if f.HasRelayFinished {
-		sup.AssumePeriod()
+		sup.svc.AssumePeriod()
 		return "The relay has exited with status 0, so outboxtest runs it as a scheduler would.", nil
 	}
 	if f.Failure.Step == diagnosis.Build {
@@ -82,12 +82,12 @@ func (sup *Supplier) adaptToFailure(ctx context.Context, f *watch.Findings) (why
 		return why, nil
 	}
 	if why := sup.whyEventsMayNeedTLS(f); why != "" && f.HasPublisherFailedAtWork {
-		return sup.OfferTLS(why), nil
+		return sup.svc.OfferTLS(why), nil
 	}
 	if why := sup.tryMoreVariables(f); why != "" {
 		return why, nil
 	}
-	if f.LacksTables || f.Failure.Step == diagnosis.Schema && !sup.IsGiven(service.Schema.Key()) {
+	if f.LacksTables || f.Failure.Step == diagnosis.Schema && !sup.svc.IsGiven(service.Schema.Key()) {
 		return sup.tryNextSchema(ctx, f)
 	}
 	return sup.tryNextStart(f, diagnosis.App), nil
@@ -95,15 +95,15 @@ func (sup *Supplier) adaptToFailure(ctx context.Context, f *watch.Findings) (why
 
 // AdaptToSilence is for a service that works, and has sent nothing. It returns why the service is started again, or "".
 func (sup *Supplier) AdaptToSilence(f *watch.Findings) (why string) {
-	if len(f.LikelyTopics) > 0 && !sup.IsGiven(service.Topic.Key()) {
-		broker := &sup.Draft.Manifest.Broker
+	if len(f.LikelyTopics) > 0 && !sup.svc.IsGiven(service.Topic.Key()) {
+		broker := &sup.svc.Draft.Manifest.Broker
 		broker.Topics = append(broker.Topics, f.LikelyTopics...)
 		why = "The service asked for the list of topics and published nothing. Its rows or its settings name " + strings.Join(f.LikelyTopics, ", ") + "."
-		sup.Draft.Note(service.Topic.Key(), "%s", why)
+		sup.svc.Draft.Note(service.Topic.Key(), "%s", why)
 		return why
 	}
 	if why := sup.whyEventsMayNeedTLS(f); why != "" {
-		return sup.OfferTLS(why)
+		return sup.svc.OfferTLS(why)
 	}
 	return ""
 }
@@ -113,20 +113,20 @@ func (sup *Supplier) tryMoreVariables(f *watch.Findings) (why string) {
 	if !sup.mayLackVariables(f) {
 		return ""
 	}
-	names := sup.AddAddressVariables()
-	if names = append(names, sup.AddVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"), len(names) == 0)...); len(names) > 0 {
+	names := sup.svc.AddAddressVariables()
+	if names = append(names, sup.svc.AddVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"), len(names) == 0)...); len(names) > 0 {
 		return "It may need the variables " + strings.Join(names, ", ") + "."
 	}
-	if sup.AddExampleVariables() {
+	if sup.svc.AddExampleVariables() {
 		return "It may need all variables of .env or its example."
 	}
 	return ""
 }
 
 func (sup *Supplier) mayLackVariables(f *watch.Findings) bool {
-	m, step := &sup.Draft.Manifest, f.Failure.Step
+	m, step := &sup.svc.Draft.Manifest, f.Failure.Step
 	isSQLFileWrong := step == diagnosis.Schema && len(m.Schema.Run) == 0 && !m.Schema.ByApp
-	mayNeedOtherSchema := f.MissingTableError != "" || f.LacksTables && len(sup.UntriedSchemas) > 0
+	mayNeedOtherSchema := f.MissingTableError != "" || f.LacksTables && len(sup.svc.UntriedSchemas) > 0
 	if isSQLFileWrong || mayNeedOtherSchema {
 		return false
 	}
@@ -147,13 +147,13 @@ func (sup *Supplier) ShouldRestart(attempts []isolate.Attempt, uses brokerkey.Us
 
 // needsOtherTopics reports whether the broker has refused the service something that another key would provide.
 func (sup *Supplier) needsOtherTopics(uses brokerkey.Uses) bool {
-	return !sup.IsGiven(service.Topic.Key()) && slices.ContainsFunc(uses.Fit(sup.Draft.Manifest.Broker).Reasons, func(r brokerkey.Reason) bool { return r.IsRefusal })
+	return !sup.svc.IsGiven(service.Topic.Key()) && slices.ContainsFunc(uses.Fit(sup.svc.Draft.Manifest.Broker).Reasons, func(r brokerkey.Reason) bool { return r.IsRefusal })
 }
 
 // AddTopics gives the draft the topics that the broker has refused, while the service runs. It returns what was seen, or "". A
 // stream that the service creates itself is left to the next start, because the present one may be in its way.
 func (sup *Supplier) AddTopics(uses brokerkey.Uses) (why string) {
-	if own := sup.Draft.Manifest.Broker; !sup.needsOtherTopics(uses) || uses.Fit(own).Broker.Stream != own.Stream {
+	if own := sup.svc.Draft.Manifest.Broker; !sup.needsOtherTopics(uses) || uses.Fit(own).Broker.Stream != own.Stream {
 		return ""
 	}
 	return sup.TakeTopics(uses)
@@ -161,21 +161,21 @@ func (sup *Supplier) AddTopics(uses brokerkey.Uses) (why string) {
 
 // TakeTopics sets the topics, exchanges or queues that the service has used, and returns what was seen.
 func (sup *Supplier) TakeTopics(uses brokerkey.Uses) string {
-	proposal := uses.Fit(sup.Draft.Manifest.Broker)
+	proposal := uses.Fit(sup.svc.Draft.Manifest.Broker)
 	var why []string
 	for _, r := range proposal.Reasons {
 		why = append(why, strings.ToUpper(r.What[:1])+r.What[1:]+".")
 	}
-	if len(why) > 0 && !sup.IsGiven(service.Topic.Key()) {
-		sup.Draft.Manifest.Broker = proposal.Broker
-		sup.Draft.Notes["broker"] = append(sup.Draft.Notes["broker"], why...)
+	if len(why) > 0 && !sup.svc.IsGiven(service.Topic.Key()) {
+		sup.svc.Draft.Manifest.Broker = proposal.Broker
+		sup.svc.Draft.Notes["broker"] = append(sup.svc.Draft.Notes["broker"], why...)
 	}
 	return strings.Join(why, " ")
 }
 
 // tryNextSchema asks the user if the folder suggests no other way to create the tables.
 func (sup *Supplier) tryNextSchema(ctx context.Context, f *watch.Findings) (why string, err error) {
-	if why := sup.UseNextSchema(); why != "" {
+	if why := sup.svc.UseNextSchema(); why != "" {
 		return why, nil
 	}
 	f.Failure.Fix = "the service needs its tables: give its SQL files in their order, or its migration command, with --schema"
@@ -183,9 +183,9 @@ func (sup *Supplier) tryNextSchema(ctx context.Context, f *watch.Findings) (why 
 		f.Failure.Fix = "the service needs its schema: " + fix
 	}
 	if f.MissingTableError != "" {
-		f.Failure.Fix = fmt.Sprintf("%s answered %s, so %s", sup.Database().DisplayName, f.MissingTableError, f.Failure.Fix)
+		f.Failure.Fix = fmt.Sprintf("%s answered %s, so %s", sup.svc.Database().DisplayName, f.MissingTableError, f.Failure.Fix)
 	}
-	if sup.IsGiven(service.Schema.Key()) {
+	if sup.svc.IsGiven(service.Schema.Key()) {
 		return "", nil
 	}
 	return sup.AskFor(ctx, service.Schema)
@@ -193,7 +193,7 @@ func (sup *Supplier) tryNextSchema(ctx context.Context, f *watch.Findings) (why 
 
 // AskFor asks the user for a part. It returns why the service is started again, or "" without an answer.
 func (sup *Supplier) AskFor(ctx context.Context, part service.Part) (why string, err error) {
-	if err := sup.Ask(ctx, part); err != nil || !sup.IsGiven(part.Key()) {
+	if err := sup.svc.Ask(ctx, part); err != nil || !sup.svc.IsGiven(part.Key()) {
 		return "", err
 	}
 	return "You have given --" + string(part) + ".", nil

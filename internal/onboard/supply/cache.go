@@ -19,9 +19,9 @@ import (
 
 // adaptToCache is the part of [Supplier.adapt] for such a server.
 func (sup *Supplier) adaptToCache(f *watch.Findings) (why string) {
-	if sup.IsCacheOnTrial() && hasMigrationMissedCache(f) {
-		sup.Draft.Manifest.Broker = manifest.Broker{Topics: sup.Draft.Manifest.Broker.Topics}
-		delete(sup.Draft.Notes, service.Broker.Key())
+	if sup.svc.IsCacheOnTrial() && hasMigrationMissedCache(f) {
+		sup.svc.Draft.Manifest.Broker = manifest.Broker{Topics: sup.svc.Draft.Manifest.Broker.Topics}
+		delete(sup.svc.Draft.Notes, service.Broker.Key())
 	}
 	a, isRefused := sup.refusedCache(f.Attempts)
 	if !isRefused {
@@ -31,7 +31,7 @@ func (sup *Supplier) adaptToCache(f *watch.Findings) (why string) {
 	if hasMigrationMissedCache(f) {
 		sup.TriedKinds = append(sup.TriedKinds, brokers.Kind(a.Protocol))
 	}
-	if _, mayTry := sup.UntriedCache(f.Attempts); !mayTry || sup.Draft.Manifest.Broker.Kind != "" {
+	if _, mayTry := sup.UntriedCache(f.Attempts); !mayTry || sup.svc.Draft.Manifest.Broker.Kind != "" {
 		sup.placeCaches()
 		return describeSideService(a)
 	}
@@ -49,7 +49,7 @@ func hasMigrationMissedCache(f *watch.Findings) bool {
 // refusedCache returns a new connection that has found no such server, if this machine has one.
 func (sup *Supplier) refusedCache(attempts []isolate.Attempt) (isolate.Attempt, bool) {
 	for _, a := range attempts {
-		isNew := a.LedTo == "" && brokers.Kind(a.Protocol) != sup.Destination().Kind && sup.Draft.Manifest.Services[SideServiceName(a)].Start == nil
+		isNew := a.LedTo == "" && brokers.Kind(a.Protocol) != sup.svc.Destination().Kind && sup.svc.Draft.Manifest.Services[SideServiceName(a)].Start == nil
 		if isNew && sup.SideServiceCommand(a) != nil {
 			return a, true
 		}
@@ -69,18 +69,18 @@ func (sup *Supplier) UntriedCache(attempts []isolate.Attempt) (isolate.Attempt, 
 
 // placeCaches gives each cache a side service, unless it is the destination.
 func (sup *Supplier) placeCaches() {
-	m := &sup.Draft.Manifest
+	m := &sup.svc.Draft.Manifest
 	for _, a := range sup.Caches {
-		if brokers.Kind(a.Protocol) == sup.Destination().Kind {
+		if brokers.Kind(a.Protocol) == sup.svc.Destination().Kind {
 			delete(m.Services, SideServiceName(a))
-			delete(sup.Draft.Notes, service.SideService.Key())
+			delete(sup.svc.Draft.Notes, service.SideService.Key())
 			continue
 		}
 		if m.Services == nil {
 			m.Services = map[string]manifest.Service{}
 		}
 		m.Services[SideServiceName(a)] = manifest.Service{Process: manifest.Process{Start: sup.SideServiceCommand(a)}, Replaces: []int{a.Port}}
-		sup.Draft.Note(service.SideService.Key(), "%s", describeSideService(a))
+		sup.svc.Draft.Note(service.SideService.Key(), "%s", describeSideService(a))
 	}
 }
 
@@ -95,7 +95,7 @@ func (sup *Supplier) SideServiceCommand(a isolate.Attempt) []string {
 			return words
 		}
 	}
-	return sup.Folder.CacheCommandByKind[brokers.Kind(a.Protocol)]
+	return sup.svc.Folder.CacheCommandByKind[brokers.Kind(a.Protocol)]
 }
 
 func describeSideService(a isolate.Attempt) string {

@@ -38,7 +38,7 @@ func TestRedisIsTheDestinationOrASideService(t *testing.T) {
 		for _, f := range c.starts {
 			adapted(t, in, f)
 		}
-		if m := in.Draft.Manifest; m.Broker.Kind != c.kind || (len(m.Services) == 0) != (c.kind == "redis") {
+		if m := in.svc.Draft.Manifest; m.Broker.Kind != c.kind || (len(m.Services) == 0) != (c.kind == "redis") {
 			t.Errorf("%s: the kind is %q, want %q; the side services are %v", name, m.Broker.Kind, c.kind, m.Services)
 		}
 	}
@@ -48,12 +48,12 @@ func TestTheVariablesOfRedisLeadToItOnlyIfItIsTheDestination(t *testing.T) {
 	for kind, want := range map[string][3]string{"redis": {"redis://{{.Broker.Addr}}/2", "{{.Broker.Host}}", ""}, "http": {}} {
 		in := initIn(t, map[string]string{".env.example": "CELERY_BROKER_URL=redis://:word@cache:6379/2\nREDIS_HOST=cache\nREDIS_DB=1\n"})
 		for part, text := range map[service.Part]string{service.Start: "./service", service.Broker: kind} {
-			if err := in.Set(part, text); err != nil {
+			if err := in.svc.Set(part, text); err != nil {
 				t.Fatal(err)
 			}
 		}
-		in.Prepare(false)
-		if env := in.Draft.Manifest.App.Env; [3]string{env["CELERY_BROKER_URL"], env["REDIS_HOST"], env["REDIS_DB"]} != want {
+		in.svc.Prepare(false)
+		if env := in.svc.Draft.Manifest.App.Env; [3]string{env["CELERY_BROKER_URL"], env["REDIS_HOST"], env["REDIS_DB"]} != want {
 			t.Errorf("%s: the variables are %v, want %q", kind, env, want)
 		}
 	}

@@ -17,16 +17,16 @@ var portTemplatePattern = lazyregexp.New(`\{\{\s*\.Port\b`)
 
 // takePortOfApp gives the draft the port of the running app, unless its processes would then be started in another way.
 func (sup *Supplier) takePortOfApp(port int) bool {
-	if m := sup.Draft.Manifest; !m.Isolate || portTemplatePattern.MatchString(string((&draft.Draft{Manifest: m}).Render(""))) {
+	if m := sup.svc.Draft.Manifest; !m.Isolate || portTemplatePattern.MatchString(string((&draft.Draft{Manifest: m}).Render(""))) {
 		return false
 	}
-	sup.Tell(service.LabelSupplied, sup.takeSeenPort(&watch.Findings{OtherPort: port, FailedProgram: manifest.RoleApp}))
+	sup.svc.Tell(service.LabelSupplied, sup.takeSeenPort(&watch.Findings{OtherPort: port, FailedProgram: manifest.RoleApp}))
 	return true
 }
 
 // takeSeenPort gives the failed program the port on which it has listened, and returns why.
 func (sup *Supplier) takeSeenPort(f *watch.Findings) (why string) {
-	switch m := &sup.Draft.Manifest; {
+	switch m := &sup.svc.Draft.Manifest; {
 	case f.OtherPort == 0:
 		return ""
 	case f.FailedProgram == manifest.RoleApp:
@@ -34,9 +34,9 @@ func (sup *Supplier) takeSeenPort(f *watch.Findings) (why string) {
 	case f.FailedProgram == manifest.RoleRelay:
 		m.Relay.Port = f.OtherPort
 	default:
-		sup.ChangeConsumer(f.FailedProgram, func(c *manifest.Consumer) { c.Port = f.OtherPort })
+		sup.svc.ChangeConsumer(f.FailedProgram, func(c *manifest.Consumer) { c.Port = f.OtherPort })
 	}
-	sup.Draft.Note(draft.Key(f.FailedProgram+".port"), "The process listened on this port.")
+	sup.svc.Draft.Note(draft.Key(f.FailedProgram+".port"), "The process listened on this port.")
 	return fmt.Sprintf("%s listens on port %d.", f.FailedProgram, f.OtherPort)
 }
 
@@ -53,23 +53,23 @@ type failedStart struct {
 // tryNextStart replaces a proposed command that has failed at the given step. If none starts, it returns to the first and to its
 // failure, which is the one that the user can fix.
 func (sup *Supplier) tryNextStart(f *watch.Findings, step string) (why string) {
-	m, starts := &sup.Draft.Manifest, sup.Folder.Starts
-	if hasChoice := !sup.IsGiven(service.Start.Key()) && m.Isolate && len(starts) > 1; !hasChoice || f.Failure.Step != step {
+	m, starts := &sup.svc.Draft.Manifest, sup.svc.Folder.Starts
+	if hasChoice := !sup.svc.IsGiven(service.Start.Key()) && m.Isolate && len(starts) > 1; !hasChoice || f.Failure.Step != step {
 		return ""
 	}
 	if sup.failedStartCount++; sup.failedStartCount == 1 {
-		sup.firstFailure = failedStart{*f, m.Broker, sup.ProposedSchema}
+		sup.firstFailure = failedStart{*f, m.Broker, sup.svc.ProposedSchema}
 	}
 	if sup.failedStartCount < min(len(starts), maxProposedStarts) {
 		next := starts[sup.failedStartCount]
-		clear(sup.FoundEnv)
-		sup.UseProposal(service.Start, next)
-		sup.FitToApp()
+		clear(sup.svc.FoundEnv)
+		sup.svc.UseProposal(service.Start, next)
+		sup.svc.FitToApp()
 		return fmt.Sprintf("%s has another command: %s", next.Source, next.Text)
 	}
-	sup.UseProposal(service.Start, starts[0])
-	if sup.FitToApp(); !sup.IsGiven(service.Schema.Key()) {
-		sup.UseSchema(sup.firstFailure.schema)
+	sup.svc.UseProposal(service.Start, starts[0])
+	if sup.svc.FitToApp(); !sup.svc.IsGiven(service.Schema.Key()) {
+		sup.svc.UseSchema(sup.firstFailure.schema)
 	}
 	*f, m.Broker = sup.firstFailure.found, sup.firstFailure.broker
 	f.LogsDir = "" // the later starts have replaced those logs
@@ -78,7 +78,7 @@ func (sup *Supplier) tryNextStart(f *watch.Findings, step string) (why string) {
 
 // adaptToFailedBuild first does without the rebuilds, which only save time.
 func (sup *Supplier) adaptToFailedBuild(f *watch.Findings) (why string) {
-	if !sup.DropRebuilds() {
+	if !sup.svc.DropRebuilds() {
 		return sup.tryNextStart(f, diagnosis.Build)
 	}
 	return "A build step failed, so your Go binaries run as they are."

@@ -15,7 +15,7 @@ import (
 func (sup *Supplier) refusedDatabase(attempts []isolate.Attempt) (isolate.Attempt, bool) {
 	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == "" && a.IsToDatabase() })
 	usesDatabase := slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToDatabase })
-	if isSettled := sup.hasSeenDatabase || sup.IsGiven(service.DatabaseKindKey); i < 0 || usesDatabase || isSettled {
+	if isSettled := sup.hasSeenDatabase || sup.svc.IsGiven(service.DatabaseKindKey); i < 0 || usesDatabase || isSettled {
 		return isolate.Attempt{}, false
 	}
 	return attempts[i], true
@@ -26,8 +26,8 @@ func (sup *Supplier) changeDatabase(ctx context.Context, a isolate.Attempt) (why
 	sup.hasSeenDatabase = true
 	if a.Protocol == isolate.ProtocolPostgres {
 		why = fmt.Sprintf("The service spoke to PostgreSQL at %s.", a.Addr())
-		return why, sup.SetDatabase(ctx, databases.Postgres, why)
+		return why, sup.svc.SetDatabase(ctx, databases.Postgres, why)
 	}
 	why = fmt.Sprintf("The service waited for MySQL or MariaDB at %s.", a.Addr())
-	return why, sup.UseInstalledMySQL(ctx, why)
+	return why, sup.svc.UseInstalledMySQL(ctx, why)
 }

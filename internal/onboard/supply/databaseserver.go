@@ -15,7 +15,7 @@ import (
 
 // TryDatabaseSettings takes those settings of the compose file's database with which a server starts on this machine.
 func (sup *Supplier) TryDatabaseSettings(ctx context.Context, s *session.Session) error {
-	d, server, st := &sup.Draft.Manifest.Database, sup.OwnersDatabase(), s.Stacks[0]
+	d, server, st := &sup.svc.Draft.Manifest.Database, sup.svc.OwnersDatabase(), s.Stacks[0]
 	if len(server.Settings) > 0 {
 		if err := sup.takeWorkingSettings(ctx, st, server.Settings); err != nil {
 			return err
@@ -30,7 +30,7 @@ func (sup *Supplier) TryDatabaseSettings(ctx context.Context, s *session.Session
 		d.NotReproduced = nil
 	}
 	if len(taken) > 0 {
-		sup.Tell("database", strings.Join(taken, ", ")+" ("+server.Source+")")
+		sup.svc.Tell("database", strings.Join(taken, ", ")+" ("+server.Source+")")
 	}
 	return nil
 }
@@ -38,7 +38,7 @@ func (sup *Supplier) TryDatabaseSettings(ctx context.Context, s *session.Session
 // NotReproduced says what the database has lacked in the last start.
 func (sup *Supplier) NotReproduced(s *session.Session) []string {
 	st := s.Stacks[0]
-	target, err := sup.Target()
+	target, err := sup.svc.Target()
 	if err != nil { // the caller learns of it when it writes the manifest
 		return nil
 	}
@@ -46,11 +46,11 @@ func (sup *Supplier) NotReproduced(s *session.Session) []string {
 }
 
 func (sup *Supplier) takeWorkingSettings(ctx context.Context, st *stack.Stack, wanted map[string]string) error {
-	d, kind := &sup.Draft.Manifest.Database, sup.Database().Kind
+	d, kind := &sup.svc.Draft.Manifest.Database, sup.svc.Database().Kind
 	if err := st.UseDatabase(ctx, kind, nil); err != nil {
 		return err
 	}
-	why := "this machine's " + sup.Database().DisplayName + " does not start with it"
+	why := "this machine's " + sup.svc.Database().DisplayName + " does not start with it"
 	if !st.Database.IsManaged() {
 		why = "the server is given by URL"
 	}

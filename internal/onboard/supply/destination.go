@@ -13,9 +13,9 @@ import (
 // mayChangeKind reports whether the kind of destination is still a guess. A connection to a broker settles it. One to an
 // HTTP endpoint does not, because it may carry telemetry, and neither does one to a server that may be a cache.
 func (sup *Supplier) mayChangeKind(attempts []isolate.Attempt) bool {
-	usesBroker := !sup.Destination().IsFinal && !sup.Destination().MayBeCache && slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
-	isSettled := sup.hasSeenBroker || sup.IsGiven(service.Broker.Key()) || usesBroker
-	return sup.Draft.Manifest.Isolate && !isSettled
+	usesBroker := !sup.svc.Destination().IsFinal && !sup.svc.Destination().MayBeCache && slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
+	isSettled := sup.hasSeenBroker || sup.svc.IsGiven(service.Broker.Key()) || usesBroker
+	return sup.svc.Draft.Manifest.Isolate && !isSettled
 }
 
 // refusedBroker returns a refused connection to another kind of broker.
@@ -34,8 +34,8 @@ func (sup *Supplier) refusedBroker(attempts []isolate.Attempt) (isolate.Attempt,
 
 // SetKind changes the first destination.
 func (sup *Supplier) SetKind(kind brokers.Kind, why string) {
-	sup.Draft.Manifest.Broker = manifest.Broker{Kind: string(kind), Topics: sup.Draft.Manifest.Broker.Topics}
-	sup.Draft.Note(service.Broker.Key(), "%s", why)
+	sup.svc.Draft.Manifest.Broker = manifest.Broker{Kind: string(kind), Topics: sup.svc.Draft.Manifest.Broker.Topics}
+	sup.svc.Draft.Note(service.Broker.Key(), "%s", why)
 	sup.placeCaches()
 }
 

@@ -26,16 +26,16 @@ func TestDotenvIsLeftToAProcessThatReadsIt(t *testing.T) {
 		"a Procfile exports them":    {"./api", []*watch.Findings{reads}, all},
 	} {
 		in := initIn(t, map[string]string{"Procfile": "web: ./api", ".env": "MODE=safe\nCACHE=redis://:word@cache"})
-		if err := in.Set(service.Start, c.start); err != nil {
+		if err := in.svc.Set(service.Start, c.start); err != nil {
 			t.Fatal(err)
 		}
-		in.Prepare(true)
+		in.svc.Prepare(true)
 		for _, f := range c.starts {
 			if in.SettleDotenv(f) == "" {
-				in.LeaveDotenv(f.DotenvReaders, f.Failure != nil)
+				in.svc.LeaveDotenv(f.DotenvReaders, f.Failure != nil)
 			}
 		}
-		if target, err := in.Target(); err != nil || fmt.Sprint(target.App.Env) != c.want {
+		if target, err := in.svc.Target(); err != nil || fmt.Sprint(target.App.Env) != c.want {
 			t.Errorf("%s: got %v (%v)", name, target.App.Env, err)
 		}
 	}

@@ -26,10 +26,10 @@ func TestARefusedConnectionChangesTheDatabaseOnce(t *testing.T) {
 		t.Errorf("a service that uses both is started again: %s", why)
 	}
 	adapted(t, in, &watch.Findings{Attempts: []isolate.Attempt{toMySQL}})
-	if files := in.UntriedSchemas[0].Schema.Files; in.Database().Dialect != databases.MySQLDialect || !slices.Equal(files, []string{"migrations/mysql/1.sql"}) {
-		t.Errorf("the database is %s, with the migrations %q", in.Database().Kind, files)
+	if files := in.svc.UntriedSchemas[0].Schema.Files; in.svc.Database().Dialect != databases.MySQLDialect || !slices.Equal(files, []string{"migrations/mysql/1.sql"}) {
+		t.Errorf("the database is %s, with the migrations %q", in.svc.Database().Kind, files)
 	}
-	if text := string(in.Draft.Render("")); !strings.Contains(text, "\ndatabase: "+string(in.Database().Kind)+"\n") {
+	if text := string(in.svc.Draft.Render("")); !strings.Contains(text, "\ndatabase: "+string(in.svc.Database().Kind)+"\n") {
 		t.Errorf("the manifest does not name the database:\n%s", text)
 	}
 	if why := adapted(t, in, &watch.Findings{Attempts: []isolate.Attempt{toPostgres}}); why != "" {
@@ -60,13 +60,13 @@ func TestTheInstalledKindDecidesOnlyWhatTheFilesLeaveOpen(t *testing.T) {
 		{map[string]string{".env": "DB_HOST=localhost"}, "", databases.Postgres},
 	} {
 		in := preparedInit(t, true, c.files)
-		if err := in.ChooseDatabase(t.Context(), c.given, ""); err != nil || in.Database().Kind != c.want {
-			t.Errorf("%q with --database %q gets %s (%v), want %s", c.files, c.given, in.Database().Kind, err, c.want)
+		if err := in.svc.ChooseDatabase(t.Context(), c.given, ""); err != nil || in.svc.Database().Kind != c.want {
+			t.Errorf("%q with --database %q gets %s (%v), want %s", c.files, c.given, in.svc.Database().Kind, err, c.want)
 		}
 	}
 	in := preparedInit(t, true, map[string]string{"compose.yaml": image})
-	if err := in.ChooseDatabase(t.Context(), "", bin); err != nil || in.Database().Kind != databases.MariaDB {
-		t.Errorf("the programs of MariaDB choose %s (%v)", in.Database().Kind, err)
+	if err := in.svc.ChooseDatabase(t.Context(), "", bin); err != nil || in.svc.Database().Kind != databases.MariaDB {
+		t.Errorf("the programs of MariaDB choose %s (%v)", in.svc.Database().Kind, err)
 	}
 }
 
@@ -77,12 +77,12 @@ func TestVariablesLeadToMySQL(t *testing.T) {
 		true:  "clerk:hunter2@tcp(localhost:3306)/shop db 5506 shop db",
 	} {
 		in := preparedInit(t, isolates, files)
-		in.Draft.Manifest.Database.Kind = string(databases.MySQL)
-		clear(in.FoundEnv)
-		in.AddAddressVariables()
+		in.svc.Draft.Manifest.Database.Kind = string(databases.MySQL)
+		clear(in.svc.FoundEnv)
+		in.svc.AddAddressVariables()
 		var got []string
 		for _, name := range []string{"DSN", "MYSQL_HOST", "MYSQL_PORT", "MYSQL_DATABASE", "PGHOST"} {
-			got = append(got, in.EnvOf("app")[name].Value)
+			got = append(got, in.svc.EnvOf("app")[name].Value)
 		}
 		if strings.Join(got, " ") != want {
 			t.Errorf("with isolate: %t, the values are %q, want %s", isolates, got, want)
@@ -104,8 +104,8 @@ func TestADumpNamesItsDatabase(t *testing.T) {
 			files["compose.yaml"] = "services: {db: {image: 'mysql:8'}}"
 		}
 		in := preparedInit(t, true, files)
-		if err := errors.Join(in.Set(service.Schema, "dump.sql"), in.ChooseDatabase(t.Context(), "", "")); err != nil || in.Database().Kind != want {
-			t.Errorf("%q gives %s (%v), want %s", head, in.Database().Kind, err, want)
+		if err := errors.Join(in.svc.Set(service.Schema, "dump.sql"), in.svc.ChooseDatabase(t.Context(), "", "")); err != nil || in.svc.Database().Kind != want {
+			t.Errorf("%q gives %s (%v), want %s", head, in.svc.Database().Kind, err, want)
 		}
 	}
 }

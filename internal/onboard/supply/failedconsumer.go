@@ -32,8 +32,8 @@ func (sup *Supplier) AdviceOnStub(attempts []isolate.Attempt, program string) st
 
 // httpStubAt returns the name of the destination that accepts any request to the address, or "".
 func (sup *Supplier) httpStubAt(addr string) string {
-	for _, name := range manifest.DestinationNames(sup.Draft.Manifest) {
-		if d := sup.Draft.Manifest.Destinations[name]; d.Address == addr && brokers.Of(d.Kind).IsWebEndpoint && d.Answer.Service == "" {
+	for _, name := range manifest.DestinationNames(sup.svc.Draft.Manifest) {
+		if d := sup.svc.Draft.Manifest.Destinations[name]; d.Address == addr && brokers.Of(d.Kind).IsWebEndpoint && d.Answer.Service == "" {
 			return name
 		}
 	}

@@ -29,7 +29,7 @@ func mayBeFurtherDestination(a isolate.Attempt) bool {
 
 // PutDestination gives the connection a further destination, and returns the key of that.
 func (sup *Supplier) PutDestination(a isolate.Attempt) draft.Key {
-	m, name := &sup.Draft.Manifest, string(a.Protocol)
+	m, name := &sup.svc.Draft.Manifest, string(a.Protocol)
 	for n := 2; m.Destinations[name].Kind != ""; n++ {
 		name = fmt.Sprint(a.Protocol, n)
 	}
@@ -46,7 +46,7 @@ func (sup *Supplier) PutDestination(a isolate.Attempt) draft.Key {
 
 // FitFurtherTopics gives each destination the topics that were used there, and returns what the servers have refused.
 func (sup *Supplier) FitFurtherTopics(usesByName map[string]brokerkey.Uses) (refusals []string) {
-	m := &sup.Draft.Manifest
+	m := &sup.svc.Draft.Manifest
 	for _, name := range slices.Sorted(maps.Keys(usesByName)) {
 		d := m.Destinations[name]
 		proposal := usesByName[name].Fit(d.Broker)

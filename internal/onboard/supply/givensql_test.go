@@ -33,9 +33,9 @@ func TestSchemasAsPeopleTypeThem(t *testing.T) {
 		in := preparedInit(t, true, map[string]string{"db/10_b.up.sql": "", "db/2_a.up.sql": "", "db/2_a.down.sql": "", "db/README": "", "docs/README": "", "seed.sql": ""})
 		var err error
 		for text := range strings.Lines(flags) {
-			err = cmp.Or(err, in.Set(service.Schema, text))
+			err = cmp.Or(err, in.svc.Set(service.Schema, text))
 		}
-		got := fmt.Sprint(in.Draft.Manifest.Schema.Files, in.Draft.Manifest.Schema.Run)
+		got := fmt.Sprint(in.svc.Draft.Manifest.Schema.Files, in.svc.Draft.Manifest.Schema.Run)
 		if err != nil {
 			got = err.Error()
 		}
@@ -48,13 +48,13 @@ func TestSchemasAsPeopleTypeThem(t *testing.T) {
 func TestASeedFileBecomesASetupStepWithItsOwnText(t *testing.T) {
 	const sql = "INSERT INTO grids VALUES ('{{1,2},{3,4}}');\r\n"
 	in := preparedInit(t, true, map[string]string{"seed.sql": "\ufeff" + sql})
-	if err := in.Set(service.Setup, "seed.sql"); err != nil {
+	if err := in.svc.Set(service.Setup, "seed.sql"); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := manifest.Expand(in.Draft.Manifest.Setup[0].SQL, manifest.Addresses{}); err != nil || strings.TrimSpace(got) != strings.TrimSpace(sql) {
+	if got, err := manifest.Expand(in.svc.Draft.Manifest.Setup[0].SQL, manifest.Addresses{}); err != nil || strings.TrimSpace(got) != strings.TrimSpace(sql) {
 		t.Errorf("the step runs %q (%v), want %q", got, err, sql)
 	}
-	if err := in.Set(service.Setup, "missing.sql"); err == nil {
+	if err := in.svc.Set(service.Setup, "missing.sql"); err == nil {
 		t.Error("a missing file is accepted")
 	}
 }
@@ -67,12 +67,12 @@ func TestAFolderOutsideIsReadAndItsUndoFilesAreNamed(t *testing.T) {
 		}
 	}
 	folder := "../" + filepath.Base(outside)
-	if err := in.Set(service.Schema, folder); err != nil {
+	if err := in.svc.Set(service.Schema, folder); err != nil {
 		t.Fatal(err)
 	}
-	in.Finish()
-	text := string(in.Draft.Render("outbox.yaml"))
-	if !slices.Equal(in.Draft.Manifest.Schema.Files, []string{folder + "/V1__a.sql"}) || !strings.Contains(text, "U1__a.sql") {
+	in.svc.Finish()
+	text := string(in.svc.Draft.Render("outbox.yaml"))
+	if !slices.Equal(in.svc.Draft.Manifest.Schema.Files, []string{folder + "/V1__a.sql"}) || !strings.Contains(text, "U1__a.sql") {
 		t.Errorf("the manifest is\n%s", text)
 	}
 }
@@ -80,7 +80,7 @@ func TestAFolderOutsideIsReadAndItsUndoFilesAreNamed(t *testing.T) {
 func TestAMissingSchemaIsToldApartFromAMissingTable(t *testing.T) {
 	for answer, want := range map[string]string{`3F000 schema "sales" does not exist`: `CREATE SCHEMA "sales";`, `42P01 relation "sales" does not exist`: "needs its tables"} {
 		in := preparedInit(t, true, nil)
-		if err := in.Set(service.Schema, "none"); err != nil {
+		if err := in.svc.Set(service.Schema, "none"); err != nil {
 			t.Fatal(err)
 		}
 		f := &watch.Findings{Failure: &diagnosis.Failure{Step: diagnosis.App}, LacksTables: true, MissingTableError: answer}

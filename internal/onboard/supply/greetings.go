@@ -19,7 +19,7 @@ func (sup *Supplier) isUnanswered(a isolate.Attempt, all []isolate.Attempt) bool
 	if hasSpoken || len(sup.untriedProtocols(a.Addr())) == 0 {
 		return false
 	}
-	return a.Offered != isolate.ProtocolUnknown || sup.Draft.Manifest.Protocols[a.Addr()] == manifest.OtherProtocol
+	return a.Offered != isolate.ProtocolUnknown || sup.svc.Draft.Manifest.Protocols[a.Addr()] == manifest.OtherProtocol
 }
 
 func (sup *Supplier) hasDeclinedGreeting(attempts []isolate.Attempt) bool {
@@ -37,7 +37,7 @@ func (sup *Supplier) tryNextGreeting(attempts []isolate.Attempt) (why string) {
 	if i < 0 {
 		return ""
 	}
-	m, addr, tried := &sup.Draft.Manifest, attempts[i].Addr(), cmp.Or(attempts[i].Offered, manifest.OtherProtocol)
+	m, addr, tried := &sup.svc.Draft.Manifest, attempts[i].Addr(), cmp.Or(attempts[i].Offered, manifest.OtherProtocol)
 	if sup.triedProtocols == nil {
 		sup.triedProtocols = map[string][]isolate.Protocol{}
 	}
@@ -52,6 +52,6 @@ func (sup *Supplier) tryNextGreeting(attempts []isolate.Attempt) (why string) {
 		m.Protocols = map[string]string{}
 	}
 	m.Protocols[addr] = string(untried[0])
-	sup.Draft.Note("protocols", "These clients did not answer the greeting that outboxtest had guessed.")
+	sup.svc.Draft.Note("protocols", "These clients did not answer the greeting that outboxtest had guessed.")
 	return fmt.Sprintf("The client at %s did not answer the greeting of %s.", addr, tried.DisplayName())
 }

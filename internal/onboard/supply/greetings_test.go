@@ -18,7 +18,7 @@ func TestAnUnansweredGreetingLeadsToTheNext(t *testing.T) {
 	}
 	for _, step := range [][2]string{{"mysql", "smtp"}, {"smtp", "nats"}, {"nats", "other"}, {"", ""}} {
 		why := adapted(t, in, &watch.Findings{Attempts: declined(isolate.Protocol(step[0]))})
-		if got := in.Draft.Manifest.Protocols["localhost:7001"]; why == "" || got != step[1] {
+		if got := in.svc.Draft.Manifest.Protocols["localhost:7001"]; why == "" || got != step[1] {
 			t.Errorf("after %q comes %q, want %q: %s", step[0], got, step[1], why)
 		}
 	}

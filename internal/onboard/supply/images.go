@@ -30,10 +30,10 @@ func (sup *Supplier) shouldStartOver(f *watch.Findings) bool {
 		return false
 	}
 	log := f.Failure.What + "\n" + strings.Join(f.Failure.Evidence, "\n")
-	kind := string(sup.Database().Kind)
-	if what := missingExtensionPattern.FindString(log); what != "" && sup.Folder.ServerImageByKind[kind] != sup.Draft.Manifest.ServerImages[kind] {
-		return sup.StartsOver(Lack{what, sup.Folder.ServerImageByKind[kind]})
+	kind := string(sup.svc.Database().Kind)
+	if what := missingExtensionPattern.FindString(log); what != "" && sup.svc.Folder.ServerImageByKind[kind] != sup.svc.Draft.Manifest.ServerImages[kind] {
+		return sup.StartsOver(Lack{what, sup.svc.Folder.ServerImageByKind[kind]})
 	}
 	what := missingProgramPattern.FindString(log)
-	return what != "" && sup.CanUseImages() && sup.StartsOver(Lack{What: "on this machine, the service fails with: " + what})
+	return what != "" && sup.svc.CanUseImages() && sup.StartsOver(Lack{What: "on this machine, the service fails with: " + what})
 }

@@ -8,7 +8,7 @@ import (
 // This file puts a side service to which the service writes by HTTP behind a destination, so that those calls are tested.
 
 func (sup *Supplier) isCallOfMock(a isolate.Attempt) bool {
-	_, isService := sup.Draft.Manifest.Services[a.LedTo]
+	_, isService := sup.svc.Draft.Manifest.Services[a.LedTo]
 	return isService && a.Protocol != isolate.ProtocolUnknown && !isolate.IsTelemetry(a)
 }
 

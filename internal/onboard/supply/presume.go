@@ -15,24 +15,24 @@ func (sup *Supplier) Revise(ctx context.Context, f *watch.Findings) (why string,
 	if why := cmp.Or(sup.SettleDotenv(f), sup.withdrawSchema(f)); why != "" {
 		return why, nil
 	}
-	if sup.WatchesSchemaStep() && f.Failure != nil && f.HasMissedTable {
-		sup.NeedsSchemaStep = true
+	if sup.svc.WatchesSchemaStep() && f.Failure != nil && f.HasMissedTable {
+		sup.svc.NeedsSchemaStep = true
 		return "The service may use a table before it has created it, so it gets a start for its schema alone.", nil
 	}
 	if why, err = sup.adapt(ctx, f); why != "" || err != nil {
 		return why, err
 	}
-	return sup.LeaveDotenv(f.DotenvReaders, f.Failure != nil), nil
+	return sup.svc.LeaveDotenv(f.DotenvReaders, f.Failure != nil), nil
 }
 
 // withdrawSchema also acts after a start that has worked. The files may be older than the tables that the service would create, and
 // lack a constraint on which a verdict depends.
 func (sup *Supplier) withdrawSchema(f *watch.Findings) (why string) {
 	hasFailed := f.Failure != nil && (f.LacksTables || f.Failure.Step == diagnosis.Schema)
-	if !sup.IsSchemaPresumed || !hasFailed && !f.MayManageTables {
+	if !sup.svc.IsSchemaPresumed || !hasFailed && !f.MayManageTables {
 		return ""
 	}
-	sup.ChooseSchema()
+	sup.svc.ChooseSchema()
 	return "The service may create its own tables, so it gets an empty database."
 }
 
@@ -41,9 +41,9 @@ func (sup *Supplier) SettleDotenv(f *watch.Findings) (why string) {
 	switch {
 	case f.WasStopped:
 	case f.Failure == nil:
-		sup.ConfirmDotenv()
+		sup.svc.ConfirmDotenv()
 	default:
-		return sup.ExportDotenvAgain(f.FailedProgram)
+		return sup.svc.ExportDotenvAgain(f.FailedProgram)
 	}
 	return ""
 }

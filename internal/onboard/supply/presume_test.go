@@ -21,11 +21,11 @@ func TestAPresumedSchemaYieldsToTheServicesOwn(t *testing.T) {
 		"the file cannot be applied": {[]watch.Findings{{Failure: &diagnosis.Failure{Step: diagnosis.Schema}}}, 0},
 	} {
 		in := preparedInit(t, true, map[string]string{"schema.sql": "CREATE TABLE orders (id int);"})
-		in.PresumeSchema()
+		in.svc.PresumeSchema()
 		for _, f := range c.starts {
 			adapted(t, in, &f)
 		}
-		if files := in.Draft.Manifest.Schema.Files; len(files) != c.fileCount {
+		if files := in.svc.Draft.Manifest.Schema.Files; len(files) != c.fileCount {
 			t.Errorf("%s: the files are %v", name, files)
 		}
 	}
@@ -34,12 +34,12 @@ func TestAPresumedSchemaYieldsToTheServicesOwn(t *testing.T) {
 func TestTheAppStartsForItsSchemaAloneOnlyIfItHasMissedATable(t *testing.T) {
 	for _, hasMissed := range []bool{false, true} {
 		in := preparedInit(t, true, nil)
-		if err := in.Set(service.Schema, "by app"); err != nil {
+		if err := in.svc.Set(service.Schema, "by app"); err != nil {
 			t.Fatal(err)
 		}
 		adapted(t, in, &watch.Findings{HasReachedDatabase: true, HasMissedTable: hasMissed, Failure: &diagnosis.Failure{Step: diagnosis.Event}})
-		if watched, err := in.Target(); err != nil || watched.Schema.ByApp != hasMissed || !in.Draft.Manifest.Schema.ByApp {
-			t.Errorf("missed %v: init watches %+v (%v), and writes %+v", hasMissed, watched.Schema, err, in.Draft.Manifest.Schema)
+		if watched, err := in.svc.Target(); err != nil || watched.Schema.ByApp != hasMissed || !in.svc.Draft.Manifest.Schema.ByApp {
+			t.Errorf("missed %v: init watches %+v (%v), and writes %+v", hasMissed, watched.Schema, err, in.svc.Draft.Manifest.Schema)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // MissingReceivers returns a connection to each address that should get a destination.
 func (sup *Supplier) MissingReceivers(attempts []isolate.Attempt) (list []isolate.Attempt) {
-	if sup.Destination().IsAbsent {
+	if sup.svc.Destination().IsAbsent {
 		return nil
 	}
 	known := slices.Clone(sup.triedAddrs)
@@ -20,7 +20,7 @@ func (sup *Supplier) MissingReceivers(attempts []isolate.Attempt) (list []isolat
 			list, known = append(list, a), append(known, sup.receiverOf(a))
 		}
 	}
-	return list[:min(len(list), max(0, manifest.MaxDestinations-len(sup.Draft.Manifest.Destinations)))]
+	return list[:min(len(list), max(0, manifest.MaxDestinations-len(sup.svc.Draft.Manifest.Destinations)))]
 }
 
 func (sup *Supplier) needsReceiver(a isolate.Attempt, attempts []isolate.Attempt) bool {
@@ -30,11 +30,11 @@ func (sup *Supplier) needsReceiver(a isolate.Attempt, attempts []isolate.Attempt
 	case sup.isCallOfMock(a):
 		return true
 	case isHTTPS(a):
-		return !sup.Draft.Manifest.TLS && !isolate.IsTelemetry(a)
+		return !sup.svc.Draft.Manifest.TLS && !isolate.IsTelemetry(a)
 	case a.LedTo != "", !mayBeFurtherDestination(a):
 		return false
-	case brokers.Kind(a.Protocol) == sup.Destination().Kind: // it would have led there, but for its TLS
-		return !sup.Draft.Manifest.TLS
+	case brokers.Kind(a.Protocol) == sup.svc.Destination().Kind: // it would have led there, but for its TLS
+		return !sup.svc.Draft.Manifest.TLS
 	}
 	return brokers.Of(a.Protocol).IsFinal || !sup.mayChangeKind(attempts)
 }

@@ -14,7 +14,7 @@ import (
 
 // Supplier remembers what a service has been given, so that nothing is tried twice.
 type Supplier struct {
-	*service.Service
+	svc *service.Service
 	// StartsOver reports whether the caller will begin again with the image that has what a start has lacked. It may be nil.
 	StartsOver func(Lack) bool
 
@@ -41,24 +41,24 @@ type destinations struct {
 
 // New returns a supplier that changes the service.
 func New(svc *service.Service) *Supplier {
-	return &Supplier{Service: svc, untriedSchemasByConsumer: map[string][]hints.Schema{}}
+	return &Supplier{svc: svc, untriedSchemasByConsumer: map[string][]hints.Schema{}}
 }
 
 // OptionsFor returns what to watch in the next start.
 func (sup *Supplier) OptionsFor(target targets.Target) watch.Options {
 	return watch.Options{
-		Target: target, Setup: sup.Draft.Manifest.Setup, QuotedNames: sup.QuotedNames, List: sup.List, DotenvPaths: sup.DotenvPaths(),
-		ShouldStop: sup.ShouldRestart, NeedsOwnDatabase: sup.needsOwnDatabase, IsPortGuessed: sup.Port == 0, TakePort: sup.takePortOfApp,
-		ConfiguredTopics: sup.Folder.Topics(),
-		IsSchemaPresumed: sup.IsSchemaPresumed, KeepsSchema: !sup.IsGiven(service.Schema.Key()) || sup.WatchesSchemaStep(),
-		OnProgress: func(text string) { sup.Tell(service.LabelStep, text) },
+		Target: target, Setup: sup.svc.Draft.Manifest.Setup, QuotedNames: sup.svc.QuotedNames, List: sup.svc.List, DotenvPaths: sup.svc.DotenvPaths(),
+		ShouldStop: sup.ShouldRestart, NeedsOwnDatabase: sup.needsOwnDatabase, IsPortGuessed: sup.svc.Port == 0, TakePort: sup.takePortOfApp,
+		ConfiguredTopics: sup.svc.Folder.Topics(),
+		IsSchemaPresumed: sup.svc.IsSchemaPresumed, KeepsSchema: !sup.svc.IsGiven(service.Schema.Key()) || sup.svc.WatchesSchemaStep(),
+		OnProgress: func(text string) { sup.svc.Tell(service.LabelStep, text) },
 	}
 }
 
 // NoteFailure completes and shows the failure of a start. It returns [ErrStartOver] if the caller of init will use an image next.
 func (sup *Supplier) NoteFailure(f *watch.Findings) error {
 	sup.explainRefusedTLS(f)
-	sup.Tell(service.LabelFailure, f.Failure.What)
+	sup.svc.Tell(service.LabelFailure, f.Failure.What)
 	if sup.shouldStartOver(f) {
 		return ErrStartOver
 	}
@@ -67,8 +67,8 @@ func (sup *Supplier) NoteFailure(f *watch.Findings) error {
 
 // TakeServers puts into the draft how the service has used its database and its broker.
 func (sup *Supplier) TakeServers(f *watch.Findings) {
-	m, d := &sup.Draft.Manifest, &sup.Draft
-	if sup.TakeTopics(f.Destinations); f.HasCreatedTables && len(m.Schema.Run) == 0 && !sup.IsGiven(service.Schema.Key()) {
+	m, d := &sup.svc.Draft.Manifest, &sup.svc.Draft
+	if sup.TakeTopics(f.Destinations); f.HasCreatedTables && len(m.Schema.Run) == 0 && !sup.svc.IsGiven(service.Schema.Key()) {
 		m.Schema.ByApp = true
 		d.Notes[service.Schema.Key()] = append(d.Notes[service.Schema.Key()], "The service created tables when it started.")
 	}

@@ -29,7 +29,7 @@ func adapted(t *testing.T, in *Supplier, f *watch.Findings) (why string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in.Finish()
+	in.svc.Finish()
 	return why
 }
 
@@ -40,12 +40,12 @@ func TestAFailedStartGetsOnlyTheVariablesThatItMayNeed(t *testing.T) {
 		in := preparedInit(t, isolates, map[string]string{".env.example": exampleSettings})
 		failed := &watch.Findings{Failure: &diagnosis.Failure{Step: diagnosis.App, Evidence: []string{"jwt_secret: field required"}}}
 		adapted(t, in, failed)
-		env, text := in.Draft.Manifest.App.Env, string(in.Draft.Render("outbox.yaml"))
+		env, text := in.svc.Draft.Manifest.App.Env, string(in.svc.Draft.Render("outbox.yaml"))
 		if !strings.HasPrefix(env["DATABASE_URL"], "postgresql://") || (env["APP_JWT_SECRET"] != "") != isolates || strings.Contains(text, "hunter2") || strings.Contains(text, "PAYMENTS") {
 			t.Errorf("with isolation %v, the manifest is\n%s", isolates, text)
 		}
 		if adapted(t, in, failed); (loaded(t, in).App.Env["PAYMENTS_ENABLED"] != "") != isolates {
-			t.Errorf("with isolation %v, a second failure leads to %v", isolates, in.Draft.Manifest.App.Env)
+			t.Errorf("with isolation %v, a second failure leads to %v", isolates, in.svc.Draft.Manifest.App.Env)
 		}
 		if why := adapted(t, in, failed); why != "" {
 			t.Errorf("the same failure leads to another start: %s", why)
@@ -73,10 +73,10 @@ func TestWithoutIsolationAServiceMustNotReachItsOwnServers(t *testing.T) {
 		"a loaded outside address":     {map[string]string{".env": exampleSettings + "PAY_URL=https://pay.example\n"}, 1},
 	} {
 		in := preparedInit(t, false, c.files)
-		if risks := in.RisksWithoutIsolation(); len(risks) != c.risks || !slices.Contains(in.Draft.Manifest.App.Start, ":{{.Port}}") {
-			t.Errorf("%s: the risks are %q, want %d; the command is %q", name, risks, c.risks, in.Draft.Manifest.App.Start)
+		if risks := in.svc.RisksWithoutIsolation(); len(risks) != c.risks || !slices.Contains(in.svc.Draft.Manifest.App.Start, ":{{.Port}}") {
+			t.Errorf("%s: the risks are %q, want %d; the command is %q", name, risks, c.risks, in.svc.Draft.Manifest.App.Start)
 		}
-		if risks := preparedInit(t, true, c.files).RisksWithoutIsolation(); len(risks) > 0 {
+		if risks := preparedInit(t, true, c.files).svc.RisksWithoutIsolation(); len(risks) > 0 {
 			t.Errorf("%s: an isolated service has the risks %q", name, risks)
 		}
 	}
@@ -87,16 +87,16 @@ func TestTheBrokerFollowsTheProtocolThatTheServiceSpeaks(t *testing.T) {
 	nats := isolate.Attempt{Host: "localhost", Port: 4222, Protocol: "nats", LedTo: isolate.LedToBroker}
 	for want, attempts := range map[string][]isolate.Attempt{"kafka": {kafka}, "": {nats, kafka}} {
 		in := preparedInit(t, true, nil)
-		if adapted(t, in, &watch.Findings{Attempts: attempts}); in.Draft.Manifest.Broker.Kind != want {
-			t.Errorf("after %v the broker is %q, want %q", attempts, in.Draft.Manifest.Broker.Kind, want)
+		if adapted(t, in, &watch.Findings{Attempts: attempts}); in.svc.Draft.Manifest.Broker.Kind != want {
+			t.Errorf("after %v the broker is %q, want %q", attempts, in.svc.Draft.Manifest.Broker.Kind, want)
 		}
 	}
 }
 
 func TestASemicolonInQuotesEndsNoStatementOfAnOrder(t *testing.T) {
 	in, want := preparedInit(t, true, nil), []string{`INSERT INTO a VALUES ('{{.Order}};', E'\';')`, "SELECT $x$;$x$"}
-	if err := in.Set(service.Order, "sql "+strings.Join(want, "; ")+";"); err != nil || !slices.Equal(in.Draft.Manifest.App.SQL, want) {
-		t.Errorf("the statements are %q (%v), want %q", in.Draft.Manifest.App.SQL, err, want)
+	if err := in.svc.Set(service.Order, "sql "+strings.Join(want, "; ")+";"); err != nil || !slices.Equal(in.svc.Draft.Manifest.App.SQL, want) {
+		t.Errorf("the statements are %q (%v), want %q", in.svc.Draft.Manifest.App.SQL, err, want)
 	}
 }
 
@@ -109,11 +109,11 @@ func TestAJVMGetsTheQuickCompilerUnlessTheUserHasChosen(t *testing.T) {
 	}
 	optionsOf := func(command string) string {
 		in := preparedInit(t, true, nil)
-		if err := in.Set(service.Start, command); err != nil {
+		if err := in.svc.Set(service.Start, command); err != nil {
 			t.Fatal(err)
 		}
-		in.Finish()
-		return in.Draft.Manifest.App.Env["JAVA_TOOL_OPTIONS"]
+		in.svc.Finish()
+		return in.svc.Draft.Manifest.App.Env["JAVA_TOOL_OPTIONS"]
 	}
 	for command, want := range map[string]string{
 		"/opt/jdk/bin/java -jar a.jar": "-XX:TieredStopAtLevel=1", "./service": "",
@@ -131,11 +131,11 @@ func TestAJVMGetsTheQuickCompilerUnlessTheUserHasChosen(t *testing.T) {
 func TestOnlyAJVMGetsMoreTimeToStart(t *testing.T) {
 	for command, want := range map[string]bool{"java -jar a.jar": true, "./service": false} {
 		in := preparedInit(t, true, nil)
-		if err := in.Set(service.Start, command); err != nil {
+		if err := in.svc.Set(service.Start, command); err != nil {
 			t.Fatal(err)
 		}
-		in.Prepare(true)
-		if text := string(in.Draft.Render("outbox.yaml")); strings.Contains(text, "ready-within: 120\n") != want {
+		in.svc.Prepare(true)
+		if text := string(in.svc.Draft.Render("outbox.yaml")); strings.Contains(text, "ready-within: 120\n") != want {
 			t.Errorf("%s gets the manifest\n%s", command, text)
 		}
 	}

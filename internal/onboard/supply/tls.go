@@ -13,7 +13,7 @@ func (sup *Supplier) serverInTLS(attempts []isolate.Attempt) string {
 	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
 		return a.Protocol == isolate.ProtocolTLS && a.Port%1000 != 443 && !isolate.IsTelemetry(a)
 	})
-	if i < 0 || sup.Draft.Manifest.TLS {
+	if i < 0 || sup.svc.Draft.Manifest.TLS {
 		return ""
 	}
 	return attempts[i].Addr()
@@ -24,7 +24,7 @@ func (sup *Supplier) whyServerNeedsTLS(f *watch.Findings) string {
 	switch addr := sup.serverInTLS(f.Attempts); {
 	case addr != "":
 		return DescribeHandshake(addr)
-	case sup.Draft.Manifest.TLS, f.Failure == nil:
+	case sup.svc.Draft.Manifest.TLS, f.Failure == nil:
 	case f.TLSSigns.HasAsked:
 		return "A client of the service did not go on without TLS."
 	case f.Failure.Step != diagnosis.Build && len(isolate.RefusedTLSAddrs(f.Attempts)) == 0 && diagnosis.MentionsTLS(f.Failure.What):
@@ -36,11 +36,11 @@ func (sup *Supplier) whyServerNeedsTLS(f *watch.Findings) string {
 // whyEventsMayNeedTLS has the weaker signs. They count only for a publisher that has failed at its work, or has sent nothing.
 func (sup *Supplier) whyEventsMayNeedTLS(f *watch.Findings) string {
 	switch addrs := sup.destinationsInTLS(f.RefusedTLS, f.Attempts); {
-	case sup.Draft.Manifest.TLS, f.LacksTables:
+	case sup.svc.Draft.Manifest.TLS, f.LacksTables:
 	case len(addrs) > 0:
 		return DescribeHandshake(addrs[0])
 	case f.TLSSigns.HasAsked, f.TLSSigns.HasLeftAtGreeting:
-		return "The service connected to " + sup.Destination().Noun.The() + ", which offered no TLS, and sent no event."
+		return "The service connected to " + sup.svc.Destination().Noun.The() + ", which offered no TLS, and sent no event."
 	}
 	return ""
 }
@@ -55,10 +55,10 @@ func (sup *Supplier) destinationsInTLS(addrs []string, attempts []isolate.Attemp
 	if sup.mayChangeKind(attempts) {
 		return addrs
 	}
-	return diagnosis.DestinationsInTLS(addrs, sup.Destination())
+	return diagnosis.DestinationsInTLS(addrs, sup.svc.Destination())
 }
 
 // explainRefusedTLS adds the publisher's failed TLS handshakes to the failure.
 func (sup *Supplier) explainRefusedTLS(f *watch.Findings) {
-	f.Failure.What, f.Failure.Fix = diagnosis.WithTLSAdvice(f.Failure.What, f.Failure.Fix, sup.destinationsInTLS(f.RefusedTLS, f.Attempts), sup.Draft.Manifest.TLS)
+	f.Failure.What, f.Failure.Fix = diagnosis.WithTLSAdvice(f.Failure.What, f.Failure.Fix, sup.destinationsInTLS(f.RefusedTLS, f.Attempts), sup.svc.Draft.Manifest.TLS)
 }

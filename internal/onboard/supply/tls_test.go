@@ -37,7 +37,7 @@ func TestTLSIsSettledOnlyForAServiceThatNeedsIt(t *testing.T) {
 	} {
 		in := preparedInit(t, true, nil)
 		_, err := in.adapt(t.Context(), &c.found)
-		if isSettled := in.Draft.Manifest.TLS; err != nil || isSettled != c.want {
+		if isSettled := in.svc.Draft.Manifest.TLS; err != nil || isSettled != c.want {
 			t.Errorf("%s: tls is settled: %v (%v)", name, isSettled, err)
 		}
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/route"
-	"github.com/outboxtest/outboxtest/internal/onboard/request"
-	"github.com/outboxtest/outboxtest/internal/onboard/request/openapi"
-	"github.com/outboxtest/outboxtest/internal/onboard/request/survey"
+	"github.com/outboxtest/outboxtest/internal/onboard/survey"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/request"
+	"github.com/outboxtest/outboxtest/internal/spec/request/openapi"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/properties"
 )

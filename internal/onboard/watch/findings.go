@@ -7,7 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
-	"github.com/outboxtest/outboxtest/internal/onboard/request/survey"
+	"github.com/outboxtest/outboxtest/internal/onboard/survey"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )

@@ -6,8 +6,8 @@ import (
 	"errors"
 
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
-	"github.com/outboxtest/outboxtest/internal/onboard/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/request"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 

@@ -92,8 +92,9 @@ func batchPlan(rec Recording, o Options) RunPlan {
 	var cells []Cell
 	shape := o.RouteByName[rec.Run.Scenario.Route]
 	if !shape.ShowsOnlyOrdering {
-		cells = ForRun(batch, o).Cells
+		cells = slices.DeleteFunc(ForRun(batch, o).Cells, run.hitsRequest)
 	}
+	// A relay inside the app may send the first event between the requests. If that fails, both events wait.
 	if publishes := newAnchorLocator(run, o).publishes(); shape.IsNumbered && len(publishes) > 0 {
 		d := newCellBuilder(run, o)
 		d.addFailuresOfPublish(publishes[0])
@@ -102,7 +103,7 @@ func batchPlan(rec Recording, o Options) RunPlan {
 	isPlanned := map[string]bool{}
 	for _, c := range cells {
 		c.RunName = rec.Run.Name
-		if hasOneOrder(c.Scenario) && !run.hitsRequest(c) && !isPlanned[c.String()] {
+		if hasOneOrder(c.Scenario) && !isPlanned[c.String()] {
 			p.Cells, isPlanned[c.String()] = append(p.Cells, c), true
 		}
 	}

@@ -1,7 +1,7 @@
 """A service whose orders can be stopped only until they are packed, and its worker. It needs depot.py beside it.
 
 These arguments change it. work: it is the worker. splits: a change commits before its outbox row. relay-packs: the relay packs the
-order when its event is out. withdraws: a change deletes the waiting events. slow: the worker acknowledges first, and a refund takes three seconds.
+order when its event is out. slow: the worker acknowledges first, and a refund takes three seconds.
 """
 import json
 import os
@@ -28,8 +28,6 @@ class Handler(depot.Handler):
             if "splits" in sys.argv:
                 db.run("COMMIT")
                 db.run("BEGIN")
-            if "withdraws" in sys.argv:
-                db.run("DELETE FROM outbox WHERE ref = %s", ref)
         for kind, in rows:
             db.run("INSERT INTO outbox (ref, type) VALUES (%s, %s)", ref, kind)
         db.run("COMMIT")
