@@ -74,25 +74,3 @@ func TestAGuestsTransactions(t *testing.T) {
 		}
 	}
 }
-
-func TestAGuestIsApartUnlessTheRelayWentOnWithIt(t *testing.T) {
-	for steps, want := range map[string]bool{
-		"stored, deliver, insert invoices":                  true,
-		"deliver, insert invoices, stored, update outbox":   true,
-		"deliver, insert invoices, stored, insert sendings": false,
-		"stored": false,
-	} {
-		if v := viewOfOneProcess("", steps); IsGuestApart(v, v.Trial.Guests[0], nil) != want {
-			t.Errorf("%s: want %v", steps, want)
-		}
-	}
-}
-
-func TestAGuestIsAtWorkFromItsDeliveryToJustAfterItsAcknowledgement(t *testing.T) {
-	v := viewOfOneProcess("", "deliver, ack")
-	for ms, want := range map[int]bool{5900: false, 6900: true, 7100: true, 7900: false} {
-		if IsGuestAtWork(v, faults.Consumer, time.Duration(ms)*time.Millisecond) != want {
-			t.Errorf("after %d ms: want %v", ms, want)
-		}
-	}
-}

@@ -175,7 +175,7 @@ func (r *Run) runsOf(route *trial.Route) []plan.Run {
 func shapeOf(r *trial.Route) plan.RouteShape {
 	return plan.RouteShape{
 		Name: r.Name, HasOutputs: len(r.Outputs) > 0 && (r.CanFail() || r.FailsWithoutFault()) || r.HasUndoneOutboxRow, Key: r.KeyKind(),
-		IsBatch: len(r.Companions) > 0, IsNumbered: r.Ordering.IsNumbered, HasSeveralSubjects: r.HasSeveralSubjects(),
+		IsBatch: r.Name == route.NameOfBatch, IsNumbered: r.Ordering.IsNumbered, HasSeveralSubjects: r.HasSeveralSubjects(),
 		HasCalls: r.Resend.HasCalls(), HasAmount: r.Resend.HasAmount(), NeedsRetry: r.NeedsRetry(), MayKeepRolledBack: r.Resend.MayKeepRolledBack(),
 	}
 }

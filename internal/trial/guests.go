@@ -1,16 +1,11 @@
 package trial
 
 import (
-	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/footprint"
-	"github.com/outboxtest/outboxtest/internal/host/wait"
-	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -33,8 +28,7 @@ func guestsOf(m manifest.Manifest) (list history.Guests) {
 	return list
 }
 
-// callerOn returns the consumer whose calls the link carries, or "". A live trial has yet to learn which destinations a guest calls,
-// or that there is one.
+// callerOn returns the consumer whose calls the link carries, or "". A live trial has yet to learn whether there is a guest.
 func (t *trial) callerOn(link faults.Link) faults.Role {
 	switch {
 	case link.Server.DestinationName() == "":
@@ -42,7 +36,7 @@ func (t *trial) callerOn(link faults.Link) faults.Role {
 	case link.Is(faults.Consumer):
 		return faults.Role(link.Role)
 	case t.live != nil:
-		return cmp.Or(t.recorder.Guests.In(link.String()).Program, faults.Role(link.Role))
+		return faults.Role(link.Role)
 	}
 	return t.recorder.Guests.OwnerOf(link.String(), "")
 }
@@ -74,38 +68,4 @@ func (t *trial) awaitGuests(ctx context.Context) error {
 
 func (t *trial) hasFaultFired() bool {
 	return slices.ContainsFunc(t.recorder.History(), func(e history.Event) bool { return e.Fault != nil })
-}
-
-// Guests returns the consumers that have no process of their own.
-func (l *Live) Guests() history.Guests { return l.trial.recorder.Guests }
-
-// DelayFirstDelivery begins to hold back the next delivery to a guest, for [history.IsGuestApart]. The returned function ends the
-// hold a while after that delivery has come, or when the context ends.
-func (l *Live) DelayFirstDelivery(ctx context.Context, g history.Guest) (finish func()) {
-	const timeForRelay, timeForGuest = 400 * time.Millisecond, time.Second
-	deliveries, answers := l.trial.proxyBoard.HoldDeliveries(g.Host)
-	return func() {
-		defer answers.Release()
-		select {
-		case <-ctx.Done():
-		case <-deliveries.Held():
-			_ = wait.Sleep(ctx, timeForRelay) // an early end only shortens the delay
-		}
-		deliveries.Release()
-		_ = wait.Sleep(ctx, timeForGuest)
-	}
-}
-
-// withoutMessagesOfHosts leaves out each destination to which a host has sent something while its guest had nothing to do.
-func (l *Live) withoutMessagesOfHosts(program faults.Role, calls []footprint.Call) []footprint.Call {
-	if l.Guests().ProcessOf(program) == program || len(calls) == 0 {
-		return calls
-	}
-	view, isOfHost := history.NewView(l.History()), map[string]bool{}
-	for _, c := range calls {
-		d := l.trial.launcher.Target.Destinations[c.Destination]
-		getsEvents := d.Event != manifest.EventRules{} || !brokers.Of(d.Kind).IsFinal
-		isOfHost[c.Destination] = isOfHost[c.Destination] || getsEvents || !history.IsGuestAtWork(view, program, c.At)
-	}
-	return slices.DeleteFunc(calls, func(c footprint.Call) bool { return isOfHost[c.Destination] })
 }

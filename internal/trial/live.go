@@ -12,11 +12,9 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
-	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
-	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/wire"
@@ -82,19 +80,11 @@ func (l *Live) IsInStandingSystem() bool { return l.trial.isInStandingSystem }
 
 // CallsOf returns the requests and mails of one consumer program, or those of all for [faults.Consumer].
 func (l *Live) CallsOf(program faults.Role) []footprint.Call {
-	return l.withoutMessagesOfHosts(program, l.trial.recorder.CallsOf(program))
+	return l.trial.recorder.CallsOf(program)
 }
 
 // BeginSchedule lets a scheduled relay run. Call it after the setup, because a run may need what that creates.
 func (l *Live) BeginSchedule() { l.trial.scheduler.Resume() }
-
-// RestartPublisher kills the publisher, and waits until it is ready again.
-func (l *Live) RestartPublisher(ctx context.Context) error {
-	if err := l.trial.nemesis.Restart(l.Publisher); err != nil {
-		return err
-	}
-	return l.trial.awaitReady(ctx, l.Publisher)
-}
 
 // Restart kills the instance, and starts it. It does not wait until that is ready.
 func (l *Live) Restart(in *target.Instance) error {
@@ -138,21 +128,6 @@ func (l *Live) SkipIfIdle(ctx context.Context, step time.Duration) (bool, error)
 	return l.trial.skipper.SkipAtMost(ctx, step)
 }
 
-// OriginsOf returns the origin of each of the commits of all databases.
-func (l *Live) OriginsOf(decoded []database.Commit) (origins []outboxrow.Origin) {
-	view := history.NewView(history.At(l.History(), faults.Broker))
-	for i, tx := range l.trial.commitLog.MatchToExchanges(view, decoded) {
-		program := cmp.Or(faults.Role(decoded[i].Owner), tx.CommittedBy.Program())
-		origins = append(origins, outboxrow.Origin{Transaction: i, At: tx.At, Program: string(program), IsByConsumer: program.Base() == faults.Consumer})
-	}
-	return origins
-}
-
-// DecodeBody returns the function that decodes the manifest's event.format, or nil.
-func (l *Live) DecodeBody() func([]byte) ([]byte, error) {
-	return l.trial.ledgers.EventReader.DecodeBody
-}
-
 // Place asks the app for an order or for its operation, and returns the answer. A refusal does not end the trial.
 func (l *Live) Place(ctx context.Context, o scenario.Order) target.Answer {
 	if l.Instances.NeedsCustomerRegistration(o.Customer) {
@@ -194,20 +169,6 @@ func (l *Live) send(ctx context.Context, op string, o scenario.Order) target.Ans
 			return noAnswer("was interrupted")
 		}
 	}
-}
-
-// DelayPublishes holds back the next publishes for a while each, until the context ends. What the target changes meanwhile
-// is not the mark of those events. The call returns when it has released the last of them.
-func (l *Live) DelayPublishes(ctx context.Context, count int, delay time.Duration) {
-	l.trial.delayPublishes(ctx, count, delay)
-}
-
-// KillAtNextPublish kills the publisher at a moment of its next publish that the rules do not leave out, and restarts it.
-func (l *Live) KillAtNextPublish(moment faults.Moment, rules *manifest.EventReader) error {
-	l.trial.recorder.CountOnlyEventsOf(rules)
-	l.trial.health.TolerateTargetErrors()
-	at := faults.Point{Link: l.Publisher.Instance(0).To(faults.Broker), Label: string(label.Publish), N: 1, Moment: moment}
-	return l.trial.proxyBoard.ScheduleNextSegmentFaults([]faults.Fault{{Do: faults.Kill, At: &at}})
 }
 
 // TakeTablesAsSchema says that the later trials will begin with the tables that the app has created so far, so no state has to bring them.

@@ -20,6 +20,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/trial/workload"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
@@ -291,4 +292,12 @@ func (o *Observed) hasAllWork(ctx context.Context, b route.Background) (bool, er
 	last := calls[len(calls)-1]
 	a, err := o.Activity(ctx, last.SentAt, true)
 	return err == nil && b.HasAllWorkOf(last, a), err
+}
+
+// HoldEvents keeps all events in the state until release is called. It holds nothing if the state is empty.
+func (o *Observed) HoldEvents(state manifest.EventState) (release func()) {
+	if state == "" {
+		return func() {}
+	}
+	return workload.HoldEvents(o.trial.proxyBoard, o.Publisher, nil, state).Release
 }

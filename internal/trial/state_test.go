@@ -262,10 +262,10 @@ func checkTimeOfState(t *testing.T, j *Job, state State, ahead time.Duration) {
 		before := l.Elapsed()
 		l.sql("INSERT INTO loans VALUES (1)")
 		after := l.Elapsed()
-		commits, err := l.DB.Commits(t.Context())
+		commits, err := l.trial.commitLog.RawCommits(t.Context(), false)
 		noError(t, err)
-		if origins := l.OriginsOf(commits); len(origins) != 1 || origins[0].At < before || origins[0].At > after {
-			t.Errorf("%v ahead, the commits are %v, want one between %v and %v", ahead, origins, before, after)
+		if len(commits) != 1 || commits[0].At < before || commits[0].At > after {
+			t.Errorf("%v ahead, the commits are %v, want one between %v and %v", ahead, commits, before, after)
 		}
 	})
 }

@@ -6,22 +6,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// HoldDeliveries holds back the deliveries to a role. The second hold is for the answers to publishes that come behind such a
-// delivery on its connection.
-func (b *Board) HoldDeliveries(role faults.Role) (deliveries, answers *MessageHold) {
-	isBlocked := map[*conn]bool{}
-	answers = b.addMessageHold(func(c *conn, m numberedEvent) bool {
-		return isBlocked[c] && m.event.Kind == frame.Reply && label.KindOf(m.label) == label.KindPublish
-	})
-	return b.addMessageHold(func(c *conn, m numberedEvent) bool {
-		kind := label.KindOf(m.label)
-		isDelivery := kind == label.KindDeliver || kind == label.KindGet && m.event.Kind == frame.Reply
-		isHeld := isDelivery && m.event.Message != nil && c.link.name.Is(role)
-		isBlocked[c] = isBlocked[c] || isHeld
-		return isHeld
-	}), answers
-}
-
 // DeliveryHold holds back one delivery. After its release, Answers holds back those to the publishes that were open until then.
 type DeliveryHold struct {
 	*MessageHold

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -11,14 +10,10 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
-	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
-	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/meaning"
-	"github.com/outboxtest/outboxtest/internal/trial"
-	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -148,37 +143,5 @@ func TestTheLongOutageOutlastsTwentyAttemptsAMinuteApart(t *testing.T) {
 			v, err := prepareRun(t, borrowSession(t), slowRelay(t, map[string]string{"PAUSE": "60", "TRIES": tries})).recheck(t.Context(), 0, sc)
 			wantViolated(t, v, err, want...)
 		})
-	}
-}
-
-// init holds a publish for a real moment. A skip would make the relay time out, and init would blame the relay.
-func TestTheClockStandsWhileInitDelaysAPublish(t *testing.T) {
-	job, err := serversOf(borrowSession(t)).NewJob(t.Context(), slowRelay(t, nil))
-	if err != nil {
-		t.Fatal(err)
-	}
-	const delay = 300 * time.Millisecond
-	out, err := job.RunLive(t.Context(), trial.Options{}, func(wire.Observation) {}, func(ctx context.Context, l *trial.Live) error {
-		delaying, end := context.WithCancel(ctx)
-		go func() { defer end(); l.DelayPublishes(ctx, 1, delay) }()
-		err := l.Start(ctx, faults.App, faults.Relay)
-		for l.Place(ctx, scenario.Order{Order: "o1", Customer: "c1"}); err == nil && wait.Sleep(delaying, time.Millisecond) == nil; {
-			_, err = l.SkipIfIdle(ctx, 5*time.Second)
-		}
-		return err
-	})
-	claim := slices.IndexFunc(out.History, func(e history.Event) bool { return e.Wire != nil && e.Wire.Label == "select outbox" && e.Wire.Rows > 0 })
-	if err != nil || claim < 0 {
-		t.Fatalf("the relay has not found its row: %v", err)
-	}
-	delivery := out.History[claim:]
-	if mark := slices.IndexFunc(delivery, func(e history.Event) bool { return e.Wire != nil && e.Wire.Label == "update outbox" }); mark >= 0 {
-		delivery = delivery[:mark] // the relay is idle afterwards, and the loop above may not have ended yet
-	}
-	if skipped, _ := history.SkippedTime(delivery); skipped > 0 {
-		t.Errorf("the clock skipped %v after the relay had found its row", skipped)
-		for _, e := range delivery {
-			t.Logf("%v %s %+v", e.At, e.Kind, e.Wire)
-		}
 	}
 }

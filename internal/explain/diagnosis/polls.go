@@ -132,37 +132,6 @@ func idlePeriods(v *history.View) (periods []idlePeriod) {
 	return periods
 }
 
-// SteadyPollInterval returns the time from poll to poll if one short history leaves no doubt about it, and otherwise 0.
-func SteadyPollInterval(h []history.Event) time.Duration {
-	const minIntervals = 3
-	v := history.NewView(h)
-	intervals := pollIntervals(idlePeriods(v))
-	median := Median(intervals)
-	even := slices.DeleteFunc(slices.Clone(intervals), func(d time.Duration) bool { return (d - median).Abs() > median/5 })
-	if len(even) < minIntervals || 4*len(even) < 3*len(intervals) {
-		return 0
-	}
-	// A query for metrics may have the poll's label. It runs at another rate than the poll, or it never finds an event.
-	_, polls := pollStatements(v)
-	countBySQL, idleCountBySQL := map[uint32]int{}, map[uint32]int{}
-	for _, x := range polls {
-		if countBySQL[x.Reply.Wire.SQL]++; x.Label.IsIdle() {
-			idleCountBySQL[x.Reply.Wire.SQL]++
-		}
-	}
-	hasFoundRows := false
-	for sql, idleCount := range idleCountBySQL {
-		if idleCount < len(intervals) {
-			return 0
-		}
-		hasFoundRows = hasFoundRows || countBySQL[sql] > idleCount
-	}
-	if !hasFoundRows {
-		return 0
-	}
-	return median
-}
-
 // pollIntervals returns the times from the start of one poll to the start of the next. One poll may send its statement
 // several times, for example once for each partition.
 func pollIntervals(periods []idlePeriod) (intervals []time.Duration) {

@@ -21,9 +21,6 @@ type Stages struct {
 	cursor string
 }
 
-// FindStages learns the outbox from what has happened to the orders' rows.
-func FindStages(r Record) *Stages { return markedStages(r).completed() }
-
 // Cursor returns the table that holds the publisher's position, or "" if the outbox is no log.
 func (s *Stages) Cursor() string { return s.cursor }
 

@@ -60,11 +60,3 @@ func (o Outcome) asFarAsConfirmedBy(wide Outcome) Outcome {
 	}
 	return o
 }
-
-// WithoutUnattributed leaves out the effects of a guest that its host seems to have too, so that a trial could not judge them.
-func WithoutUnattributed(f manifest.Footprint, r Record) manifest.Footprint {
-	outcomes := CountOfGuest(r, f)
-	return keepEffects(f, func(_ string, e manifest.Effect) bool {
-		return !slices.ContainsFunc(outcomes, func(o Outcome) bool { return slices.Contains(o.Unattributed, e) })
-	})
-}

@@ -34,9 +34,6 @@ func TestAGuestIsNotJudgedByAGuessAboutACommitsAuthor(t *testing.T) {
 		if o := CountOfGuest(r, f)[0]; o.Times != c.times || len(o.Unattributed) != c.unattributed {
 			t.Errorf("%s: the outcome is %+v", name, o)
 		}
-		if kept := WithoutUnattributed(f, r); len(kept) != 1-c.unattributed {
-			t.Errorf("%s: init keeps %v", name, kept)
-		}
 	}
 }
 

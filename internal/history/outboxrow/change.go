@@ -2,7 +2,6 @@ package outboxrow
 
 import (
 	"strings"
-	"time"
 )
 
 // These constants are the values of [Summary.Kind]. They have no type, because that field is public as a string.
@@ -25,18 +24,6 @@ type Change struct {
 	// Definition and Row are set by [Change.In], because most readers need neither the catalog nor the columns.
 	Definition *Table
 	Row        Row
-	// Origin is set by a reader that keeps the changes of all transactions in one list.
-	Origin
-}
-
-// Origin says who committed a change, and when.
-type Origin struct {
-	// Transaction is the index of the commit in the log.
-	Transaction int
-	At          time.Duration
-	// Program is the program's key in the manifest. It is empty if the transaction bypassed the proxies.
-	Program      string
-	IsByConsumer bool
 }
 
 // NewChange returns a change as an engine's log shows it. The table's name has no schema.

@@ -18,8 +18,6 @@ type Table struct {
 	Key, Unique []string
 	// Flags lists the columns that hold a truth value as a number.
 	Flags []string
-	// IsPolled means that the publisher looks into the table while nobody places an order.
-	IsPolled bool
 }
 
 // SQL spells a column.
@@ -33,15 +31,6 @@ func (t *Table) Literal(text string) string {
 		text = strings.ReplaceAll(text, `\`, `\\`)
 	}
 	return "'" + strings.ReplaceAll(text, "'", "''") + "'"
-}
-
-// AsText makes a selected value fit into a UNION, and keeps a document from being decoded. MySQL needs no cast for either, and
-// one would spoil a UUID in 16 bytes.
-func (t *Table) AsText(value string) string {
-	if t.isMySQL() {
-		return value
-	}
-	return value + "::text"
 }
 
 // Differs is true for NULL too.

@@ -23,6 +23,16 @@ func (r *Route) Owe(entry manifest.Route) {
 	r.dropWaived()
 }
 
+// ForgetOutputsOfFirstChange leaves them to the route of an earlier request. The later one may take them back by design.
+func (r *Route) ForgetOutputsOfFirstChange() {
+	for _, o := range r.Outputs {
+		if slices.ContainsFunc(o.Due, func(d Decision) bool { return d.Change == r.First }) {
+			r.entry.Waives = append(slices.Clip(r.entry.Waives), o.Type)
+		}
+	}
+	r.dropWaived()
+}
+
 // oweLost adds a line that no longer follows from the request.
 func (r *Route) oweLost(owed manifest.Owed) {
 	if r.HasLostOutput = true; r.outputOf(owed.Type) == nil {

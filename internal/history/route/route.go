@@ -23,9 +23,11 @@ type Route struct {
 	// Name is the method and the path without its ids, such as POST /orders/{id}/cancel.
 	Name    string
 	Request manifest.Request
-	// Companions come before the request in the route [NameOfBatch]. Ordering is zero unless they are about one subject.
+	// Companions come before the request in the route [NameOfBatch], and if the request works only While their events wait.
 	Companions []manifest.Request
-	Ordering   history.Ordering
+	While      manifest.EventState
+	// Ordering is zero unless the route is a batch of two requests about one subject.
+	Ordering history.Ordering
 	// PromisesCommit is false if an error may have the same answer, as with a page that shows a form again.
 	PromisesCommit bool
 	// First is the change without which no output may exist. It is zero if the request commits nothing.

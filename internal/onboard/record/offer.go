@@ -125,16 +125,16 @@ func (o *offer) playList(ctx context.Context) error {
 	if isFinalList(o.watcher.List) {
 		o.beginPass()
 	}
-	err := o.watcher.SendList(ctx, func(r manifest.Request, send func() (manifest.Request, string)) {
+	err := o.watcher.SendList(ctx, func(r manifest.Request, send func() manifest.Request) {
 		defer o.awaitRestart(ctx)
 		if o.player == nil {
 			send()
 			return
 		}
-		o.player.WatchListed(ctx, r, func() (manifest.Request, string) {
-			sent, failure := send()
+		o.player.WatchListed(ctx, r, func() manifest.Request {
+			sent := send()
 			last.watchedList = append(last.watchedList, sent)
-			return sent, failure
+			return sent
 		})
 	})
 	if len(o.watcher.Found.Sent.LeftOut) > 0 && o.recorder.mayLackSTARTTLS(o.seen) {

@@ -62,7 +62,7 @@ type Findings struct {
 	// DotenvReaders are the keys of the programs that have opened a file of [Options.DotenvPaths].
 	DotenvReaders []string
 	// HasRelayFinished means that the relay has exited with status 0.
-	HasRelayPublished, HasRelayFinished bool
+	HasRelayFinished bool
 	// HasPublisherFailedAtWork means that the publisher or one of its scheduled runs has ended with an error after a request.
 	HasPublisherFailedAtWork bool
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -19,7 +18,6 @@ import (
 // notePublisher looks at the error with which a start has ended, which may be nil.
 func (w *Watcher) notePublisher(ctx context.Context, err error) {
 	f, sent := w.Found, w.Live.Sent()
-	f.HasRelayPublished = slices.ContainsFunc(sent, func(m route.Message) bool { return m.Program == faults.Relay })
 	e, hasFailed := errors.AsType[*target.TargetError](err)
 	isAtWork := hasFailed && w.hasStarted && e.Stage != target.StageOrder
 	f.HasPublisherFailedAtWork = isAtWork && history.ProgramOf(e.Instance) == w.Live.Publisher

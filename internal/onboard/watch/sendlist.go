@@ -43,8 +43,8 @@ type listSender struct {
 	sampleCount int
 }
 
-// Sender calls send, which returns the request with what it accepts as an answer, and how it has failed, or "".
-type Sender func(r manifest.Request, send func() (_ manifest.Request, failure string))
+// Sender calls send, which returns the request with what it accepts as an answer.
+type Sender func(r manifest.Request, send func() manifest.Request)
 
 // SendList sends each request through the sender. It returns the first refusal if the service has committed nothing, or lacks a table.
 func (w *Watcher) SendList(ctx context.Context, sender Sender) error {
@@ -89,7 +89,12 @@ func (s *listSender) sendNext(ctx context.Context, r manifest.Request) (refusal 
 		return nil, err
 	}
 	mayNeedNewValues := s.mayHaveMetOldRow()
-	hasWorked, err := s.sendForNewSubject(ctx, r)
+	hasWorked := false
+	for _, state := range []manifest.EventState{"", manifest.Undelivered, manifest.Unpublished} {
+		if !hasWorked && err == nil {
+			hasWorked, err = s.sendForNewSubject(ctx, r, state)
+		}
+	}
 	if !hasWorked && err == nil && mayNeedNewValues {
 		hasWorked, err = s.sendWithNewValues(ctx, r)
 	}
@@ -111,11 +116,11 @@ func (s *listSender) sendOne(ctx context.Context, r manifest.Request) (*target.T
 	plain.Save, plain.ID = nil, ""
 	var a target.Answer
 	var err error
-	s.sender(plain, func() (manifest.Request, string) {
+	s.sender(plain, func() manifest.Request {
 		a, err = s.send(ctx, plain)
 		a = acceptRedirect(&r, a)
 		r.Success = cmp.Or(r.Success, request.SuccessRule(a.Response.Body)) // many services answer 200 after an error too
-		return r, a.Reason
+		return r
 	})
 	if err := cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
@@ -180,13 +185,14 @@ func combinations(fields []request.Field) [][]request.Field {
 	return sets
 }
 
-// sendForNewSubject repeats the write whose id the request uses, and then the request. A file or a document lists both the payment and
-// the cancellation of one order, of which only the first can work.
-func (s *listSender) sendForNewSubject(ctx context.Context, r manifest.Request) (hasWorked bool, err error) {
-	creation, isFound := s.creationFor(r)
-	if !isFound {
+// sendForNewSubject serves a request that another has ruled out, or that works only while the events of its subject are in a state.
+func (s *listSender) sendForNewSubject(ctx context.Context, r manifest.Request, while manifest.EventState) (hasWorked bool, err error) {
+	at := s.creationFor(r)
+	if isUntouched := at == len(s.accepted)-1; at < 0 || isUntouched && while == "" {
 		return false, nil
 	}
+	creation := *s.accepted[at].request
+	defer s.Live.HoldEvents(while)()
 	count, rules := len(s.accepted), creation.Save
 	creation.Save = map[string]string{}
 	for name, rule := range rules { // the later requests still mean the first one
@@ -203,15 +209,15 @@ func (s *listSender) sendForNewSubject(ctx context.Context, r manifest.Request) 
 	return refusal == nil, err
 }
 
-// creationFor returns the last write that supplies a value of the path or the body, if another request has come since.
-func (s *listSender) creationFor(r manifest.Request) (_ manifest.Request, isFound bool) {
+// creationFor returns the index of the last write that supplies a value of the path or the body, or -1.
+func (s *listSender) creationFor(r manifest.Request) int {
 	names := slices.DeleteFunc(manifest.SavedNamesIn(r.HTTP+r.Body), request.IsVersionName)
 	for i, earlier := range slices.Backward(s.accepted) {
 		if s.hasRows[i] && slices.ContainsFunc(names, func(name string) bool { return earlier.request.Save[name] != "" }) {
-			return *earlier.request, i < len(s.accepted)-1
+			return i
 		}
 	}
-	return manifest.Request{}, false
+	return -1
 }
 
 // bindVersions lets a variable for a version mean that of the latest answer, unless the list has its own rule for it.

@@ -1,8 +1,6 @@
 package manifest
 
 import (
-	"fmt"
-
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 )
 
@@ -40,22 +38,6 @@ func ParseRowChange(text string) (_ RowChange, isLongForm bool) {
 		return RowChange{Table: text}, false
 	}
 	return RowChange{Kind: RowChangeKind(parts[1]), Table: parts[2], Column: parts[3], Value: parts[4], OrderColumn: parts[5], Through: RowLink{parts[6], parts[7], parts[8]}}, true
-}
-
-// String returns the change as a manifest has it.
-func (c RowChange) String() string {
-	subject := c.Table
-	if c.Column != "" {
-		subject += "." + c.Column
-	}
-	if c.Value != "" {
-		subject += " = " + c.Value
-	}
-	text := fmt.Sprintf("%s %s by %s", c.Kind, subject, c.OrderColumn)
-	if link := c.Through; link.Table != "" {
-		text += fmt.Sprintf(" through %s.%s by %s", link.Table, link.Column, link.OrderColumn)
-	}
-	return text
 }
 
 // Matches compares two versions of a row, which have their values by column. A row that does not exist is nil.

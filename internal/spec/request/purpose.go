@@ -26,30 +26,3 @@ var graphQLQuery = lazyregexp.New(`"query"\s*:\s*"(?:\s|\\[nt])*(?:query\b|\{)`)
 func IsWrite(method, body string) bool {
 	return slices.Contains([]string{"POST", "PUT", "PATCH", "DELETE"}, method) && !graphQLQuery.MatchString(body)
 }
-
-// FirstWriteAfterLogin skips the reads and logins with which a list begins, and a registration before a login. If nothing
-// else follows, it returns that registration, or 0.
-func FirstWriteAfterLogin(list []manifest.Request) (index int) {
-	isFound := false
-	for i, r := range list {
-		switch method, _, _ := strings.Cut(r.HTTP, " "); {
-		case !IsWrite(method, r.Body):
-			continue
-		case HasLoginPath(r), SendsPassword(r) && suppliesHeader(r, list[i+1:]):
-			isFound = false
-			continue
-		case !isFound:
-			index, isFound = i, true
-		}
-		if !SendsPassword(r) && !matches(`(?i)/(register|sign[_-]?up)\b`, r.HTTP) {
-			break
-		}
-	}
-	return index
-}
-
-func suppliesHeader(r manifest.Request, later []manifest.Request) bool {
-	return slices.ContainsFunc(later, func(other manifest.Request) bool {
-		return slices.ContainsFunc(SavedNames(manifest.Request{Headers: other.Headers}), func(name string) bool { return r.Save[name] != "" })
-	})
-}

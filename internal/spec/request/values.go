@@ -1,7 +1,6 @@
 package request
 
 import (
-	"fmt"
 	"maps"
 	"net/url"
 	"slices"
@@ -32,7 +31,6 @@ var (
 	// namedValue matches a member of JSON, an argument of GraphQL inside a JSON string, or a field of a form.
 	namedValue = lazyregexp.New(`([\w.%-]+)(?:\\?"?\s*:\s*\[?\s*|=)(?:\\?"([^"\\\s]+)\\?"|([\w%@+!*~.-]+))`)
 	lastWord   = lazyregexp.New(`\S+$`)
-	numberText = lazyregexp.New(`^\d+$`)
 	idNames    = lazyregexp.New(idName + `|(^|_)(ids|code|slug|pk)$`)
 )
 
@@ -91,83 +89,6 @@ func IsIDName(name string) bool { return idNames.MatchString(snakeCase(name)) }
 // IsVersionName reports whether a field of that name is likely to change with each change of its row.
 func IsVersionName(name string) bool {
 	return matches(`(^|_)(version|revision|rev|etag|if_match)$`, snakeCase(name)) && !matches(`api|schema|client|app`, snakeCase(name))
-}
-
-// ValueOf returns the text that a field of the request has.
-func ValueOf(r manifest.Request, f Field) string { return texts(r)[f.text][f.start:f.end] }
-
-// repeatsOf returns the values of a later request that repeat a field of the first one. A number may be the same by
-// chance, as a quantity is, so it must stand where an order's name would.
-func repeatsOf(first manifest.Request, f Field, later manifest.Request) []Value {
-	text, name := ValueOf(first, f), snakeCase(f.Name[strings.LastIndexByte(f.Name, ' ')+1:])
-	if plain, err := url.PathUnescape(text); err == nil {
-		text = plain
-	}
-	return slices.DeleteFunc(Values(later), func(v Value) bool {
-		subject := strings.Trim(idNames.ReplaceAllString(snakeCase(v.Name), ""), "_")
-		isPlaceOfName := v.IsInPath || snakeCase(v.Name) == name || IsIDName(v.Name) && strings.Contains(snakeCase(first.Name()+"_order"), subject)
-		return v.Text != text || numberText.MatchString(text) && !isPlaceOfName
-	})
-}
-
-// IsRepeatedAsName reports whether a later request uses the value of a field of the first one to say what it is about.
-func IsRepeatedAsName(first manifest.Request, f Field, later manifest.Request) bool {
-	return slices.ContainsFunc(repeatsOf(first, f, later), func(v Value) bool { return v.IsInPath || IsIDName(v.Name) })
-}
-
-// WithRepeats returns a later request that has a field's template wherever it repeats that field of the first request.
-func WithRepeats(later, first manifest.Request, fields []Field) manifest.Request {
-	for _, f := range fields {
-		var repeats []Field
-		for _, v := range repeatsOf(first, f, later) {
-			repeats = append(repeats, v.Becoming(f.Template))
-		}
-		later = WithFresh(later, repeats...)
-	}
-	return later
-}
-
-// WithOwnValues is like [WithFresh] for the request of the nth operation. Each field gets a value that differs between
-// orders, and also from the values of the order's other requests.
-func WithOwnValues(r manifest.Request, n int, fields ...Field) manifest.Request {
-	fields = slices.Clone(fields)
-	for i, f := range fields {
-		fields[i].Template = ownTemplateFor(f.Template, n)
-	}
-	return WithFresh(r, fields...)
-}
-
-// WithOwnKeys gives the idempotency keys of the nth operation values of their own. With the order's key, the service
-// would take the operation for a retry of the request that placed the order.
-func WithOwnKeys(r manifest.Request, n int) manifest.Request {
-	r = WithOwnValues(r, n, slices.DeleteFunc(Fields(r), func(f Field) bool { return !f.IsIdempotencyKey })...)
-	for name, value := range r.Headers {
-		if describe(name, value).IsIdempotencyKey && slices.Contains([]string{orderTemplate, uuidTemplate, numberTemplate}, value) {
-			r.Headers[name] = ownTemplateFor(value, n)
-		}
-	}
-	return r
-}
-
-func ownTemplateFor(template string, n int) string {
-	switch template {
-	case uuidTemplate:
-		return fmt.Sprintf(`{{printf "%%.24s" .UUID}}%012d`, n)
-	case numberTemplate:
-		return fmt.Sprint(template, n)
-	}
-	return fmt.Sprintf("op%d-%s", n, template)
-}
-
-// WithTokenAfter returns the request with the order's token after each field that has the value, and whether there is one.
-func WithTokenAfter(r manifest.Request, value string) (_ manifest.Request, hasValue bool) {
-	fields := slices.DeleteFunc(Fields(r), func(f Field) bool { return ValueOf(r, f) != value })
-	for i, f := range fields {
-		if fields[i].Template = value + "-" + orderTemplate; strings.HasSuffix(f.Template, "@example.com") {
-			fields[i].Template = "new-" + f.Template
-		}
-	}
-	return WithFresh(r, fields...), len(fields) > 0
 }
 
 // Text returns all that a request sends, as one text.

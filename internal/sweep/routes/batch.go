@@ -88,7 +88,7 @@ func withIDsOf(earlier *manifest.Request, recorded *har.Exchange, r manifest.Req
 }
 
 func (l *lesson) mayJoinBatch() bool {
-	if l.judged == nil || l.isOfJobs || l.isUrgent {
+	if l.judged == nil || l.isOfJobs || l.isUrgent || l.while != "" {
 		return false
 	}
 	r := l.judged

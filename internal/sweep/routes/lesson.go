@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -25,8 +26,9 @@ type lesson struct {
 	oldRows []route.OldRow
 	// session and logins are those of [trial.Route].
 	session, logins []manifest.Request
-	// companions are [route.Route.Companions].
+	// companions and while are those of [route.Route].
 	companions []manifest.Request
+	while      manifest.EventState
 	// stateAtRest is the state before the request, once the work of the earlier ones is done.
 	stateAtRest *trial.State
 	whyFailed   string
@@ -49,7 +51,8 @@ type lesson struct {
 	isUrgent, mayHaveExpired bool
 }
 
-// takeLesson sends the request alone. If that does not work, it tries again with the request's session, and then at its recorded time.
+// takeLesson sends the request alone. If that does not work, it tries again with the request's session, at its recorded time,
+// and while the events of an earlier request wait.
 func (p *playback) takeLesson(ctx context.Context, job lessonJob, s sample) (*lesson, error) {
 	alone, err := p.tryLesson(ctx, job, s)
 	if err != nil || alone.owesNothing() {
@@ -70,7 +73,10 @@ func (p *playback) takeLesson(ctx context.Context, job lessonJob, s sample) (*le
 	if alone.hasWorked() || alone.stateAtRest == nil {
 		return alone, err
 	}
-	return p.tryUrgently(ctx, job, alone)
+	if l, err := p.tryUrgently(ctx, job, alone); err != nil || l != alone {
+		return l, err
+	}
+	return p.tryWhileEventsWait(ctx, job, alone)
 }
 
 func (p *playback) newLesson(s sample, session []manifest.Request) *lesson {
@@ -252,6 +258,8 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 	}
 	before, stopSpacing := o.ReadRows(ctx, l.oldRows), o.SpaceDeliveries(ctx)
 	defer stopSpacing()
+	release := sync.OnceFunc(o.HoldEvents(l.while))
+	defer release()
 	for n := 1; n <= count; n++ {
 		if err := o.AwaitGuests(ctx); err != nil {
 			return seen, err
@@ -262,6 +270,7 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 			return seen, failure
 		}
 	}
+	release()
 	if err := o.AwaitRest(ctx, l.Background); err != nil {
 		return seen, err
 	}
@@ -280,6 +289,9 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 
 // sendAgain sets [route.Lesson.Again]. Only for a request with a key is it worth waiting for what follows the answer.
 func (l *lesson) sendAgain(ctx context.Context, o *trial.Observed) error {
+	if len(l.companions) > 0 {
+		return nil
+	}
 	begin := o.Elapsed()
 	status := o.Place(ctx, scenario.Order{Order: "o1"}).Response.Status
 	if status == 0 || status == http.StatusTooManyRequests {
@@ -345,7 +357,11 @@ func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
 		return nil, err
 	}
 	r.Owe(entry)
-	if isOfJobs || slices.Equal(l.request.Run, manifest.PipedOrder().Run) { // a pipe has no client that retries
+	if l.while != "" {
+		r.ForgetOutputsOfFirstChange()
+	}
+	// A pipe has no client that retries, and no client would repeat two requests.
+	if isOfJobs || len(l.companions) > 0 || slices.Equal(l.request.Run, manifest.PipedOrder().Run) {
 		return r, nil
 	}
 	return r, r.LearnResend(l.Lesson, l.request, entry)

@@ -53,9 +53,10 @@ type answered struct {
 
 // playback is the result of the pass.
 type playback struct {
-	samples    []*sample
-	background route.Background
-	oldRows    []route.OldRow
+	// samples lacks those of allSamples that a run with one route does not need.
+	samples, allSamples []*sample
+	background          route.Background
+	oldRows             []route.OldRow
 	// whole is all that the service has done. [Player.Finish] sets it.
 	whole route.Pass
 	// bootTime is how long its processes took to start. isRemembered means that the lessons may meet those processes.
@@ -207,14 +208,10 @@ func (p *Player) Watch(ctx context.Context, x *har.Exchange, send func()) {
 	})
 }
 
-// WatchListed is like [Player.Watch] for a request of a list. The function send returns it with what it accepts as an answer, and how
-// it has failed, or "".
-func (p *Player) WatchListed(ctx context.Context, r manifest.Request, send func() (_ manifest.Request, failure string)) {
-	p.pass(ctx, r, false, func() (a answered) {
-		a.request, a.failure = send()
-		a.promisesCommit = true
-		return a
-	})
+// WatchListed is like [Player.Watch] for a request of a list. The function send returns it with what it accepts as an answer. Such a
+// request is meant to work, so one that fails gets a lesson too, which judges it or says why it cannot.
+func (p *Player) WatchListed(ctx context.Context, r manifest.Request, send func() manifest.Request) {
+	p.pass(ctx, r, false, func() answered { return answered{request: send(), promisesCommit: true} })
 }
 
 // pass calls send between a look at the state and a look at what the request has done.
@@ -317,7 +314,7 @@ func (p *Player) keepOneOfEachKind() {
 		s.earlierRows, s.earlierRequests = slices.Clip(rows), p.played[:s.position]
 		s.isDurable, kept = p.played[s.position].isDurable, append(kept, s)
 	}
-	p.samples = kept
+	p.samples, p.allSamples = kept, kept
 	for i, r := range p.played {
 		isFull := len(p.outlinesByName[r.Name]) == maxSamples
 		if isFull && r.mayHaveOutput(kinds[i]) && !coverage.HasCommitsOf(r.routeAndOutcome(), kinds[i]) {

@@ -243,7 +243,7 @@ func (f *finder) addSilent(name string, l *lesson, r *route.Route) {
 }
 
 func (f *finder) addJudged(name string, l *lesson, r *route.Route) {
-	r.Name, r.Request, r.PromisesCommit = name, l.request, l.promisesCommit
+	r.Name, r.Request, r.PromisesCommit, r.Companions, r.While = name, l.request, l.promisesCommit, l.companions, l.while
 	if r.Doubt != "" {
 		f.found.Doubts = append(f.found.Doubts, name+" "+r.Doubt)
 	}
@@ -262,7 +262,7 @@ func (f *finder) addJudged(name string, l *lesson, r *route.Route) {
 func (f *finder) findOrder(ctx context.Context, name string) error {
 	candidates := lists.Keep(f.lessons, func(l *lesson) bool {
 		isWanted := l.judged != nil && (name == "" || name == l.judged.Name)
-		return isWanted && !l.isUrgent && l.judged.MayRepeat(l.Lesson)
+		return isWanted && !l.isUrgent && l.while == "" && l.judged.MayRepeat(l.Lesson)
 	})
 	slices.SortStableFunc(candidates, func(a, b *lesson) int { return route.CompareAsOrders(a.judged.Route, b.judged.Route) })
 	for _, l := range candidates[:min(len(candidates), maxTriedOrders)] {

@@ -29,7 +29,10 @@ type source struct {
 func (s source) sendAll(ctx context.Context, p *Player) error {
 	app := service{p, p.live.Instances.Get(faults.App.Instance(0)), s.secrets}
 	for _, r := range s.Requests.Send {
-		p.WatchListed(ctx, r, func() (manifest.Request, string) { return r, s.send(ctx, app, r).Reason })
+		p.WatchListed(ctx, r, func() manifest.Request {
+			s.send(ctx, app, r)
+			return r
+		})
 	}
 	switch {
 	case len(s.Requests.Run) > 0:
@@ -40,12 +43,13 @@ func (s source) sendAll(ctx context.Context, p *Player) error {
 	return nil
 }
 
-func (s source) send(ctx context.Context, app service, r manifest.Request) target.Answer {
+func (s source) send(ctx context.Context, app service, r manifest.Request) {
 	live := app.player.live
 	if manifest.HasPipedApp(s.Manifest) {
-		return live.Place(ctx, scenario.Order{Order: "o1", Customer: "c1"})
+		live.Place(ctx, scenario.Order{Order: "o1", Customer: "c1"})
+	} else {
+		live.Instances.SendSetupRequest(ctx, app.Instance, r)
 	}
-	return live.Instances.SendSetupRequest(ctx, app.Instance, r)
 }
 
 func errorOfRequests(fix, format string, args ...any) error {

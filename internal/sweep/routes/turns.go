@@ -40,7 +40,7 @@ func (f *finder) firstLessonJob() lessonJob {
 // missedStep returns a kind of step that the pass has had more often than the lessons explain, or "".
 func (f *finder) missedStep() string {
 	var repeats []route.Repeat
-	for _, l := range lists.Keep(f.lessons, func(l *lesson) bool { return l.hasWorked() && !l.isOfJobs }) {
+	for _, l := range lists.Keep(f.lessons, func(l *lesson) bool { return l.hasWorked() && !l.isOfJobs && l.while == "" }) {
 		repeats = append(repeats, route.Repeat{Of: l.PlayedRequest, Call: l.Calls[0], Activity: l.Activity, MayBeRemembered: l.isInStandingSystem})
 	}
 	return f.background.MissedStep(f.whole, repeats)

@@ -85,7 +85,7 @@ func TestAChangeFindsItsOrderThroughAnotherRow(t *testing.T) {
 	parcels := []outboxrow.Change{
 		outboxrow.NewChange(outboxrow.Insert, "parcels", "parcels", "id[integer]:7 ref[text]:'o2'"), outboxrow.NewChange(outboxrow.Delete, "parcels", "parcels", "id[integer]:7"),
 	}
-	if got := strings.Join(namesThrough(change.Through, []string{"7", "8"}, parcels), " "); got != "o2" || change.String() != text || change.Value != "read" {
+	if got := strings.Join(namesThrough(change.Through, []string{"7", "8"}, parcels), " "); got != "o2" || change.Value != "read" {
 		t.Errorf("%+v gives %q", change, got)
 	}
 }

@@ -54,6 +54,9 @@ func (w *Workload) stateForNextStep(steps []scenario.Step) manifest.EventState {
 
 // runFirstStep runs the first of the steps, and leaves its events waiting if the second needs that.
 func (w *Workload) runFirstStep(ctx context.Context, pace scenario.Pace, steps []scenario.Step) error {
+	if log := w.Commits.Route; log != nil && log.Route.While != "" { // its one step has both requests
+		defer HoldEvents(w.Board, w.PublisherRole, w.Recorder.Guests, log.Route.While).Release()
+	}
 	if state := w.stateForNextStep(steps); state == "" {
 		defer w.waiting.release()
 	} else if w.waiting.hold == nil {

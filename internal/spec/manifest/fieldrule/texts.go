@@ -10,10 +10,6 @@ import (
 // idInTextPattern matches a word, the signs after it, and then a value with a digit, as in "order #17" or "orders/17".
 var idInTextPattern = lazyregexp.New(`(\pL+)([^\pL\w]{1,4})([\w-]*\d[\w-]*)`)
 
-// ListIDsInTexts returns the values that may be ids within the fields of [List], as in a mail's subject. Each rule finds its
-// value by the word before it.
-func ListIDsInTexts(m Message) []Field { return IDsInTextsOf(List(m)) }
-
 // IDsInTextsOf is [ListIDsInTexts] for a caller that has the result of [List].
 func IDsInTextsOf(fields []Field) (list []Field) {
 	const maxForEachField = 50

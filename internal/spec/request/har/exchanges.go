@@ -6,7 +6,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
@@ -74,30 +73,4 @@ func (x Exchange) AddSecretsTo(known *secret.Set) {
 	for _, h := range pairsOf(x.Header) {
 		known.AddHeader(h.Name, h.Value)
 	}
-}
-
-// RequestsOf is like [Read], for the first writes of a recording that init has made. It returns nil if none can be sent again.
-func RequestsOf(exchanges []Exchange) []manifest.Request {
-	var calls []*call
-	writeCount := 0
-	for i, x := range exchanges {
-		address, err := url.ParseRequestURI(x.URI)
-		if err != nil || writeCount == MaxWrites {
-			continue
-		}
-		address.Scheme, address.Host = "http", x.Host
-		e := entry{number: i + 1, address: address}
-		e.Request.Method, e.Request.Headers, e.Request.PostData.Text = x.Method, pairsOf(x.Header), string(x.plainBody())
-		e.Response.Status, e.Response.Headers, e.Response.Content.Text = x.Status, pairsOf(x.Answer.Header), string(x.Answer.Body)
-		if e.whyLeftOut() != "" {
-			continue
-		}
-		c := &call{entry: e, request: e.toRequest()}
-		request.KeepHost(&c.request, manifest.Escape(x.Host)) // the service has accepted this name in a trial
-		if calls = append(calls, c); x.IsWrite() {
-			writeCount++
-		}
-	}
-	(&flows{}).connect(calls)
-	return keptRequests(calls)
 }
