@@ -23,6 +23,7 @@ type (
 	Baseline         = history.Baseline    // the results of the same workload without faults
 	Call             = history.Call        // a request to the app
 	Operation        = history.Operation   // what a call does to its order, in a trial with operations
+	Ordering         = history.Ordering    // which of two events of one call commits first
 	Answer           = history.Answer      // the result of a request to the app
 	Outcome          = history.Outcome     // ok, failed or unknown
 	Wire             = history.Wire        // what a proxy forwarded, held or dropped on a link

@@ -242,8 +242,8 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 		c.linePrinter.printLineToPaste("next", c.serverFlags.nextCommand("run", path, "--quick"))
 		return properties.Pass, nil
 	}
-	// The proof of each further violation may take minutes. That is worth it only for several requests, of which each has its own code.
-	o.Quick, o.StopAtFirst = true, len(c.service.List) == 1
+	// The proof of each further violation may take minutes. Whoever has typed the requests waits for the first answer.
+	o.Quick, o.StopAtFirst = true, len(*c.textsByPart[service.Request])+len(*c.textsByPart[service.Order]) > 0
 	words := []string{"run", path, "--quick"}
 	if o.StopAtFirst {
 		words = append(words, "--stop-at-first")

@@ -24,6 +24,7 @@ func newThreeOrderRun(t *testing.T, dir string, relays int) (*Run, *fakeJob) {
 	t.Helper()
 	r, job := newFakeRun(t, nil)
 	r.Options.Orders, r.Target.App.Abort, r.Target.Relay.Replicas = 3, true, relays
+	r.Target.Committed, r.Target.Event.Order, r.Target.Event.ID = "SELECT ref FROM orders", "json:ref", "json:id"
 	job.answer = func(c call) answer {
 		for _, run := range plan.Runs(TargetShape(r.Target, 3)) {
 			if reflect.DeepEqual(run.Scenario, c.scenario) {

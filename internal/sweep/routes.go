@@ -173,8 +173,9 @@ func (r *Run) runsOf(route *trial.Route) []plan.Run {
 }
 
 func shapeOf(r *trial.Route) plan.RouteShape {
+	hasOutputsToJudge := len(r.Outputs) > 0 && (r.CanFail() || r.FailsWithoutFault())
 	return plan.RouteShape{
-		Name: r.Name, HasOutputs: len(r.Outputs) > 0 && (r.CanFail() || r.FailsWithoutFault()) || r.HasUndoneOutboxRow, Key: r.KeyKind(),
+		Name: r.Name, HasOutputs: hasOutputsToJudge || r.HasUndoneOutboxRow, Key: r.KeyKind(),
 		IsBatch: r.Name == route.NameOfBatch, IsNumbered: r.Ordering.IsNumbered, HasSeveralSubjects: r.HasSeveralSubjects(),
 		HasCalls: r.Resend.HasCalls(), HasAmount: r.Resend.HasAmount(), NeedsRetry: r.NeedsRetry(), MayKeepRolledBack: r.Resend.MayKeepRolledBack(),
 	}

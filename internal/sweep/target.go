@@ -16,7 +16,7 @@ import (
 
 // TargetShape returns the facts about a target that decide which fault-free runs are recorded.
 func TargetShape(t targets.Target, orders int) plan.TargetShape {
-	hasTokens := !manifest.HasOnlyRoutes(t.Manifest)
+	hasTokens := !manifest.HasOnlyRoutes(t.Manifest) && manifest.CanJudgeOrder(t.Manifest)
 	shape := plan.TargetShape{
 		Target: t.Ref, Orders: orders, CanRollBackOrders: canRollBackOrders(t) && hasTokens, CanRunTwoApps: t.CanRunTwoApps(), TakesConcurrentOrders: len(t.App.SQL) == 0 && hasTokens,
 		Relays: t.Relays(0), MaxRelays: t.Relays(MaxExploredRelays), IsPartitioned: t.Limits.Partitioned, CanRepeatCreation: !t.App.NamesOrders() && hasTokens,

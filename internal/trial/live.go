@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/wire"
@@ -50,6 +52,7 @@ func (l *Live) play(ctx context.Context, t *trial) error {
 	}
 	l.trial, l.DB, l.Instances, l.Publisher = t, t.db, t.instances, t.launcher.PublisherRole()
 	t.scheduler.Suspend()
+	l.OnExit(func(*target.Instance) bool { return false })
 	return l.use(ctx, l)
 }
 
@@ -97,7 +100,26 @@ func (l *Live) Restart(in *target.Instance) error {
 
 // OnExit restarts an instance that has exited by itself, in place of failing the trial, if isCauseGone returns true.
 func (l *Live) OnExit(isCauseGone func(*target.Instance) bool) {
-	l.trial.nemesis.IsCauseOfExitGone.Store(&isCauseGone)
+	l.trial.nemesis.IsCauseOfExitGone.Store(new(func(in *target.Instance) bool { return l.stopsSkippingFor(in) || isCauseGone(in) }))
+}
+
+// stopsSkippingFor reports whether a step of the clock may have ended a consumer, and then keeps the clock real. A broker is not on
+// the clock, so a step can make a wait for it time out.
+func (l *Live) stopsSkippingFor(in *target.Instance) bool {
+	const timeToExit = 2 * time.Second
+	if !in.ID.Is(faults.Consumer) || !l.trial.recorder.HasSkippedWithin(timeToExit) {
+		return false
+	}
+	for _, e := range slices.Backward(l.History()) {
+		if e.Clock != nil {
+			break
+		}
+		if e.Wire != nil && strings.HasPrefix(e.Wire.Link, in.ID.String()+"/") && label.KindOf(string(e.Wire.Label)) == label.KindDeliver {
+			return false
+		}
+	}
+	l.trial.skipper.Choice.UseRealClock(in.ID.String() + " has exited right after the clock had skipped")
+	return true
 }
 
 // Err returns the error of a role that has exited or was not ready in time, or nil.

@@ -92,7 +92,7 @@ func TestInitAsksForTheStartCommandAndTheRequest(t *testing.T) {
 	}
 	x := onTerminal(t, dir, "init", "--no-trial", "--committed", "SELECT reference FROM orders", "--event-order", "body:$.order", "--event-id", "header:Event-Id")
 	x.answer(t, "Press Enter for: python3 service.py", "\n")
-	x.answer(t, "Which request places one order?", "curl localhost:8080/orders \\\n -d '{\"reference\":\"{{.Order}}\"}'\r\n")
+	x.answer(t, "Which request leads to an event?", "curl localhost:8080/orders \\\n -d '{\"reference\":\"{{.Order}}\"}'\r\n")
 	if status := x.ends(t); status != 0 {
 		t.Fatalf("it ends with %d:\n%s", status, x.said.get())
 	}

@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,13 +19,7 @@ import (
 func (r *Route) learnEffects(l Lesson) {
 	l = l.withGuests(r)
 	r.Effects, r.OldRows = map[faults.Role]manifest.Footprint{}, l.oldVersions()
-	deliveries := map[faults.Role][]footprint.Delivery{}
-	for _, e := range eventsIn(l.Delivered...) {
-		if fields, isOwed := r.read(e, l.Calls[0].Token); isOwed {
-			got := footprint.Event{ID: fields.ID, Type: fields.Type, OrderNames: []string{fields.Order}}
-			deliveries[e.Program] = append(deliveries[e.Program], footprint.Delivery{Event: got, At: e.At})
-		}
-	}
+	deliveries := r.deliveriesIn(l)
 	for _, program := range slices.Sorted(maps.Keys(deliveries)) {
 		if program.Base() != faults.Consumer {
 			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the rows that the %s commits for the messages that it takes itself", program))
@@ -33,14 +28,79 @@ func (r *Route) learnEffects(l Lesson) {
 		if slices.ContainsFunc(l.Commits, func(c Commit) bool { return c.Caller == program && c.Program != program }) {
 			r.Doubt = fmt.Sprintf("lets %s call the app, and the app's commits cannot be counted for a consumer with its own database", program)
 		}
-		record := footprint.Record{Deliveries: deliveries[program], Commits: l.commitsFor(program, r.Outbox), Calls: l.CallsByProgram[program], MachineNames: l.Background.MachineNames}
-		record.TablesAboutEvents, record.TablesKeyedByEvents = l.tablesOf(program, event.isInRow), l.tablesOf(program, event.isKeyOfRow)
-		if learned := footprint.IgnoreLogs(footprint.Learn(record), record); len(learned) > 0 {
+		record := r.recordOfConsumer(program, l)
+		withDuplicate := record
+		if duplicated, isTried := l.DuplicatedByProgram[program]; isTried {
+			withDuplicate = r.recordOfConsumer(program, duplicated.withGuests(r))
+		}
+		if learned := footprint.IgnoreLogs(footprint.Learn(record), withDuplicate); len(learned) > 0 {
 			r.Effects[program] = learned
 			r.noteLogs(program, learned)
-		} else {
-			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the work of %s, which showed no effect that can be counted", program))
+			continue
 		}
+		r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("the work of %s, which showed no effect that can be counted", program))
+		if len(record.Calls) > 0 {
+			call := manifest.Effect{Verb: manifest.CallOut, Table: record.Calls[0].Destination}
+			r.callsInVain = append(r.callsInVain, manifest.Owed{Type: deliveries[program][0].Type, Program: program, Effect: call})
+		}
+	}
+}
+
+func (r *Route) deliveriesIn(l Lesson) map[faults.Role][]footprint.Delivery {
+	deliveries := map[faults.Role][]footprint.Delivery{}
+	for _, e := range eventsIn(l.Delivered...) {
+		if fields, isOwed := r.read(e, l.Calls[0].Token); isOwed {
+			got := footprint.Event{ID: fields.ID, Type: fields.Type, OrderNames: []string{fields.Order}}
+			deliveries[e.Program] = append(deliveries[e.Program], footprint.Delivery{Event: got, At: e.At})
+		}
+	}
+	return deliveries
+}
+
+func (r *Route) recordOfConsumer(program faults.Role, l Lesson) footprint.Record {
+	return footprint.Record{
+		Deliveries: r.deliveriesIn(l)[program], Commits: l.commitsFor(program, r.Outbox), Calls: l.CallsByProgram[program], MachineNames: l.Background.MachineNames,
+		TablesAboutEvents: l.tablesOf(program, event.isInRow), TablesKeyedByEvents: l.tablesOf(program, event.isKeyOfRow),
+	}
+}
+
+// PossibleLogs has the consumers that add a row with an event's id or type beside another effect that could be repeated. Only a duplicate
+// shows whether that row logs each attempt. The value is the number of that delivery, from 1.
+func (r *Route) PossibleLogs(l Lesson) map[faults.Role]int {
+	var keysOfOutbox []string // one request does not show which field of a message is its id
+	for _, c := range l.Commits {
+		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return slices.Contains(r.Outbox, row.Table) }) {
+			keysOfOutbox = append(keysOfOutbox, lists.Keep(keysOf(row), hasGeneratedPart)...)
+		}
+	}
+	numberByProgram := map[faults.Role]int{}
+	for program, effectsByType := range r.Effects {
+		keyed := l.tablesOf(program, event.isKeyOfRow)
+		for i, e := range lists.Keep(eventsIn(l.Delivered...), func(e event) bool { return e.Program == program }) {
+			fields, _ := r.read(e, l.Calls[0].Token)
+			names := append(lists.Keep(keysOfOutbox, e.has), fields.ID, e.eventType)
+			namesEvent := func(value string) bool { return slices.Contains(names, value) }
+			repeatable := lists.Keep(effectsByType[e.eventType], func(f manifest.Effect) bool {
+				addsEachTime := f.Verb == manifest.Insert || f.Verb == manifest.Adjust
+				return addsEachTime && !slices.Contains(keyed, f.Table) && !slices.Contains(r.Outbox, f.Table)
+			})
+			mayBeLog := func(row outboxrow.Change) bool {
+				isEffect := slices.ContainsFunc(repeatable, func(f manifest.Effect) bool { return f.Table == row.Table })
+				return row.Adds() && isEffect && slices.ContainsFunc(valuesOf(row), namesEvent)
+			}
+			if len(repeatable) > 1 && slices.ContainsFunc(l.Commits, func(c Commit) bool { return slices.ContainsFunc(c.Changes, mayBeLog) }) {
+				numberByProgram[program] = cmp.Or(numberByProgram[program], i+1)
+			}
+		}
+	}
+	return numberByProgram
+}
+
+// doubtCallsInVain keeps a run from passing without a consumer that fails at its calls, which would hide just that.
+func (r *Route) doubtCallsInVain(entry manifest.Route) {
+	for _, owed := range lists.Keep(r.callsInVain, func(o manifest.Owed) bool { return !entry.IsWaived(o.String()) }) {
+		r.Doubt = fmt.Sprintf("makes %s repeat its call or record a failure, so that call is not tested; if it needs a real answer, give init a mock with --service PORT=COMMAND, "+
+			"or write the key answer of that destination; otherwise list '%s' under waives", owed.Program, owed)
 	}
 }
 

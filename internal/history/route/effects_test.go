@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -151,5 +152,40 @@ func TestAnInboxMakesNoLogOfTheEffect(t *testing.T) {
 		l.Commits[1].Changes = []outboxrow.Change{rowOf(outboxrow.Insert, "inbox", id), rowOf(outboxrow.Insert, c.table, "3", "cents", "500")}
 		owes := strings.Join(mustLearn(t, l).Entry().Owes[1:], ", ")
 		wantEqual(t, name, strings.ReplaceAll(owes, placed+" -> consumer ", ""), c.want)
+	}
+}
+
+func TestAConsumerThatOnlyRepeatsItsCallKeepsTheRunFromPassing(t *testing.T) {
+	const line = placed + " -> consumer call http"
+	for _, c := range []struct {
+		callCount int
+		waives    []string
+		isInDoubt bool
+	}{{1, nil, false}, {3, nil, true}, {3, []string{line}, false}} {
+		l := shopLesson(1)
+		call := footprint.Call{At: 5, Destination: "http", Message: manifest.Message{Topic: "/documents", Body: []byte(`{"id":"1001"}`)}}
+		l.Commits, l.CallsByProgram = l.Commits[:1], map[faults.Role][]footprint.Call{faults.Consumer: slices.Repeat([]footprint.Call{call}, c.callCount)}
+		r := mustLearn(t, l)
+		r.Owe(manifest.Route{Waives: c.waives})
+		wantEqual(t, fmt.Sprint(c), strings.Contains(r.Doubt, line), c.isInDoubt)
+	}
+}
+
+func TestASilentRequestIsComparedWithAnotherRoutesOutbox(t *testing.T) {
+	lessonWith := func(state string) Lesson {
+		l := shopLesson(1)
+		row := l.Commits[0].Changes[1]
+		l.Commits[0].Changes[1] = rowOf(outboxrow.Insert, "outbox", "2001", "payload", row.Row[1].Value, "state", "new")
+		l.Commits[1] = commitOf(l.Commits[1].At, faults.Relay, rowOf(outboxrow.Update, "outbox", "2001", "payload", row.Row[1].Value, "state", state))
+		return l
+	}
+	r := mustLearn(t, lessonWith("sent"))
+	for state, want := range map[string]bool{"sent": false, "new": true, "failed": true} {
+		wantEqual(t, state, r.EndsRowOtherwise(lessonWith(state)), want)
+	}
+	for rowCount, want := range map[int]int{1: 1, 2: 0} { // an insert that is tried again is not lost
+		l := shopLesson(1)
+		l.Commits[0].Changes, l.Undone = l.Commits[0].Changes[:rowCount], []UndoneInsert{{At: 1, Table: "outbox"}}
+		wantEqual(t, fmt.Sprint(rowCount, " rows"), len(r.UndoneOutboxOf(l)), want)
 	}
 }

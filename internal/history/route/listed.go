@@ -20,6 +20,7 @@ func (r *Route) Owe(entry manifest.Route) {
 		r.LeftOut = lists.AppendNew(r.LeftOut, line+", which the manifest waives")
 	}
 	r.entry = entry
+	r.doubtCallsInVain(entry)
 	r.dropWaived()
 }
 

@@ -24,7 +24,8 @@ func (l Lesson) ChangesRowOf(other *Route, earlier []outboxrow.Change) bool {
 		return mayRefer && slices.ContainsFunc(row.Row, func(c outboxrow.Column) bool {
 			isKey := isKeyColumn(row, c)
 			isSameRow := isKey && row.Table == other.First.Table
-			return slices.Contains(keys, c.Value) && (isSameRow || !isKey && len(c.Value) >= minNameLength)
+			mayReferToRow := !isKey && len(c.Value) >= minNameLength
+			return slices.Contains(keys, c.Value) && (isSameRow || mayReferToRow)
 		})
 	})
 }

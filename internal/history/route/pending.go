@@ -56,14 +56,16 @@ func (r *Route) countPending(commits []Commit) (count int64) {
 	return count
 }
 
-// EndsRowOtherwise reports whether a request without an output has added a row to this route's outbox, and a worker has left that row
-// in another state than this route's.
+// EndsRowOtherwise reports whether a request without an output has added a row to this route's outbox, which has not ended as this
+// route's rows do. A row that no worker has touched counts only in a table that holds nothing else, as far as its name tells.
 func (r *Route) EndsRowOtherwise(silent Lesson) bool {
-	isTouched := false
+	isWork := slices.ContainsFunc(silent.rowsOf(silent.Calls[0]), func(row outboxrow.Change) bool {
+		return row.Adds() && slices.Contains(r.Outbox, row.Table) && isNamedAsOutbox(row)
+	})
 	for _, row := range r.followOutboxRows(silent.Commits) {
-		isTouched = isTouched || len(row.marks) > 0
+		isWork = isWork || len(row.marks) > 0
 	}
-	return r.CountsPending && isTouched && r.countPending(silent.Commits) > 0
+	return r.CountsPending && isWork && r.countPending(silent.Commits) > 0
 }
 
 // UndoneOutboxOf returns those tables of this route's outbox in which another request has rolled back an insert.

@@ -195,7 +195,8 @@ func (o *offer) watchLateWork(ctx context.Context) error {
 	begin := time.Now()
 	if o.showEvents(); o.player != nil {
 		show := func(line string) {
-			if o.showEvents(); !o.watcher.NeedsAnotherStart() { // the next start shows the steps with all that the service needs
+			o.showEvents()
+			if !o.watcher.NeedsAnotherStart() { // the next start shows the steps with all that the service needs
 				o.recorder.tell("steps", "%s", line)
 			}
 		}

@@ -330,7 +330,8 @@ func (r *Recorder) reviseWorkingService(ctx context.Context, f *watch.Findings) 
 	if isSilent && why == "" {
 		why = r.addRelayToSilentService(r.svc.UntriedRelays, r.last.seen)
 	}
-	if isSilent && why == "" && r.svc.LacksRelayProcess() && !r.last.seen.hasWorker() && !r.hasAskedForRelay {
+	mayLackRelay := isSilent && r.svc.LacksRelayProcess() && !r.last.seen.hasWorker()
+	if mayLackRelay && why == "" && !r.hasAskedForRelay {
 		r.hasAskedForRelay = true
 		if why, err := r.supplier.AskFor(ctx, service.Relay); why != "" || err != nil {
 			return why, err

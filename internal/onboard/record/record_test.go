@@ -95,7 +95,8 @@ func TestTheMostUsedReceiverReplacesAnUnusedBroker(t *testing.T) {
 		"nats[http smtp]": {mail: 2, faults.Broker: 1},
 	} {
 		in := draftToRecord(t, "", nil)
-		if in.supplyReceivers(attempts); len(in.supplier.MissingReceivers(attempts)) > 0 {
+		in.supplyReceivers(attempts)
+		if len(in.supplier.MissingReceivers(attempts)) > 0 {
 			t.Error("one restart has not supplied all receivers")
 		}
 		in.supplier.TakeServers(&watch.Findings{Attempts: attempts})
@@ -135,7 +136,8 @@ func TestOnlyAReceiverThatIsNeededStays(t *testing.T) {
 func TestAGivenCommandSuppliesItsPort(t *testing.T) {
 	for command, want := range map[string]int{"gunicorn shop -b 127.0.0.1:8010 -t 90": 8010, "python3 shop.py --db-port 5432": 0} {
 		in := draftToRecord(t, "", map[service.Part]string{service.Start: command})
-		if in.svc.TakePortOfCommand(); in.svc.Draft.Manifest.App.Port != want {
+		in.svc.TakePortOfCommand()
+		if in.svc.Draft.Manifest.App.Port != want {
 			t.Errorf("%s: got %d", command, in.svc.Draft.Manifest.App.Port)
 		}
 	}

@@ -26,7 +26,8 @@ func (r *Recorder) addRelayToSilentService(relays []hints.Proposal, seen *activi
 	if i < 0 || seen.sentInAll() > 0 || !r.svc.LacksRelayProcess() {
 		return ""
 	}
-	if why = r.svc.UseAsRelay(relays[i]); relays[i].InactiveProfiles != nil { // the rest of its profile belongs to it
+	why = r.svc.UseAsRelay(relays[i])
+	if relays[i].InactiveProfiles != nil { // the rest of its profile belongs to it
 		r.svc.AddAllProcesses()
 	}
 	return why
@@ -86,7 +87,8 @@ func (r *Recorder) moveFinishedProcess(key string, seen *activity) (why string) 
 		}
 		isNamedAsRelay := slices.ContainsFunc(r.svc.Folder.Relays, hints.Deployed{Proposal: r.svc.ProposedConsumers[key]}.Is)
 		becomesRelay := r.svc.LacksRelayProcess() && (isNamedAsRelay || r.svc.IsGivenConsumer(key))
-		if r.svc.MoveConsumer(c, becomesRelay); becomesRelay {
+		r.svc.MoveConsumer(c, becomesRelay)
+		if becomesRelay {
 			r.svc.AssumePeriod()
 			return service.FlagName(key) + " has exited with status 0, so outboxtest runs it as a scheduler would."
 		}

@@ -45,7 +45,8 @@ func (o *offer) startAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.last.lacksTables = len(tables) == 0 && !r.svc.IsGiven(service.Schema.Key()); r.last.lacksTables {
+	r.last.lacksTables = len(tables) == 0 && !r.svc.IsGiven(service.Schema.Key())
+	if r.last.lacksTables {
 		return o.app.NewError(target.StageOrder, "has no tables", "")
 	}
 	o.watcher.ForgetMissingTable()

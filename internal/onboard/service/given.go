@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 	"github.com/outboxtest/outboxtest/internal/spec/request"
 	"github.com/outboxtest/outboxtest/internal/spec/sqlfile"
 )
@@ -113,8 +114,16 @@ func (svc *Service) Parse(part Part, text string) (err error) {
 		m.Broker.Kind = text
 	case Topic:
 		m.Broker.Topics = strings.Fields(text)
-	default:
-		*map[Part]*string{Committed: &m.Committed, Pending: &m.Pending, EventOrder: &m.Event.Order, EventID: &m.Event.ID}[part] = text
+	case Committed:
+		m.Committed = text
+	case Pending:
+		m.Pending = text
+	case EventOrder:
+		m.Event.Order = text
+		_, err = fieldrule.CompileFirstOf(text)
+	case EventID:
+		m.Event.ID = text
+		_, err = fieldrule.CompileJoined(text)
 	}
 	return err
 }

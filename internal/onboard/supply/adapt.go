@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
@@ -114,7 +115,8 @@ func (sup *Supplier) tryMoreVariables(f *watch.Findings) (why string) {
 		return ""
 	}
 	names := sup.svc.AddAddressVariables()
-	if names = append(names, sup.svc.AddVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"), len(names) == 0)...); len(names) > 0 {
+	names = append(names, sup.svc.AddVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"), len(names) == 0)...)
+	if len(names) > 0 {
 		return "It may need the variables " + strings.Join(names, ", ") + "."
 	}
 	if sup.svc.AddExampleVariables() {
@@ -127,7 +129,9 @@ func (sup *Supplier) mayLackVariables(f *watch.Findings) bool {
 	m, step := &sup.svc.Draft.Manifest, f.Failure.Step
 	isSQLFileWrong := step == diagnosis.Schema && len(m.Schema.Run) == 0 && !m.Schema.ByApp
 	mayNeedOtherSchema := f.MissingTableError != "" || f.LacksTables && len(sup.svc.UntriedSchemas) > 0
-	if isSQLFileWrong || mayNeedOtherSchema {
+	// The variables go to all processes, and one with those of its compose service lacks none.
+	isAsDeployed := slices.ContainsFunc(sup.svc.ProposedConsumers[f.FailedProgram].Settings, func(s hints.Setting) bool { return s.Origin.Service != "" })
+	if isSQLFileWrong || mayNeedOtherSchema || isAsDeployed {
 		return false
 	}
 	return slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase || f.HasPublisherFailedAtWork // it may connect only when it has work

@@ -68,7 +68,8 @@ func (sup *Supplier) tryNextStart(f *watch.Findings, step string) (why string) {
 		return fmt.Sprintf("%s has another command: %s", next.Source, next.Text)
 	}
 	sup.svc.UseProposal(service.Start, starts[0])
-	if sup.svc.FitToApp(); !sup.svc.IsGiven(service.Schema.Key()) {
+	sup.svc.FitToApp()
+	if !sup.svc.IsGiven(service.Schema.Key()) {
 		sup.svc.UseSchema(sup.firstFailure.schema)
 	}
 	*f, m.Broker = sup.firstFailure.found, sup.firstFailure.broker

@@ -26,7 +26,8 @@ func TestAGivenGoBinaryGetsABuildStepUntilThatFails(t *testing.T) {
 		t.Fatalf("the build is %v for %v", m.Build, m.Relay.Start)
 	}
 	why := adapted(t, in, &watch.Findings{Failure: &diagnosis.Failure{Step: diagnosis.Build}})
-	if in.svc.ApplyEnv(); why == "" || len(m.Build) > 0 || m.Relay.Start[0] != "./bin/x" {
+	in.svc.ApplyEnv()
+	if why == "" || len(m.Build) > 0 || m.Relay.Start[0] != "./bin/x" {
 		t.Errorf("after a failure the build is %v, and init says %q", m.Build, why)
 	}
 }

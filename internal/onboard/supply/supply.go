@@ -68,7 +68,8 @@ func (sup *Supplier) NoteFailure(f *watch.Findings) error {
 // TakeServers puts into the draft how the service has used its database and its broker.
 func (sup *Supplier) TakeServers(f *watch.Findings) {
 	m, d := &sup.svc.Draft.Manifest, &sup.svc.Draft
-	if sup.TakeTopics(f.Destinations); f.HasCreatedTables && len(m.Schema.Run) == 0 && !sup.svc.IsGiven(service.Schema.Key()) {
+	sup.TakeTopics(f.Destinations)
+	if f.HasCreatedTables && len(m.Schema.Run) == 0 && !sup.svc.IsGiven(service.Schema.Key()) {
 		m.Schema.ByApp = true
 		d.Notes[service.Schema.Key()] = append(d.Notes[service.Schema.Key()], "The service created tables when it started.")
 	}

@@ -87,7 +87,8 @@ func TestTheBrokerFollowsTheProtocolThatTheServiceSpeaks(t *testing.T) {
 	nats := isolate.Attempt{Host: "localhost", Port: 4222, Protocol: "nats", LedTo: isolate.LedToBroker}
 	for want, attempts := range map[string][]isolate.Attempt{"kafka": {kafka}, "": {nats, kafka}} {
 		in := preparedInit(t, true, nil)
-		if adapted(t, in, &watch.Findings{Attempts: attempts}); in.svc.Draft.Manifest.Broker.Kind != want {
+		adapted(t, in, &watch.Findings{Attempts: attempts})
+		if in.svc.Draft.Manifest.Broker.Kind != want {
 			t.Errorf("after %v the broker is %q, want %q", attempts, in.svc.Draft.Manifest.Broker.Kind, want)
 		}
 	}

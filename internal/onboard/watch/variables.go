@@ -38,6 +38,11 @@ func (w *Watcher) bindVariables(r *manifest.Request, earlier []exchange) *target
 		}
 		switch i, field, ok := request.SavedValue(name, answers); {
 		case ok:
+			// A later answer may repeat the id, and only the first request can make another row.
+			hasValue := func(e exchange) bool { return request.Find(field.Rule, e.answer.Message) == field.Value }
+			if request.IsIDName(name) && len(field.Value) > 0 {
+				i = slices.IndexFunc(earlier, hasValue)
+			}
 			earlier[i].save(name, field.Rule)
 		case slices.Contains(w.QuotedNames, name) && name != strings.ToUpper(name): // a name in capitals is meant as a variable
 			*r = request.WithSaved(*r, map[string]string{name: "$" + name})

@@ -39,48 +39,61 @@ func Values(r manifest.Request) (values []Value) {
 	headers := slices.Sorted(maps.Keys(r.Headers))
 	for i, text := range texts(r) {
 		masked := anyTemplate.ReplaceAllStringFunc(text, func(t string) string { return strings.Repeat("1", len(t)) })
-		add := func(v Value, start, end int) {
-			if v.Text, v.at = text[start:end], (Field{text: i, start: start, end: end}); v.Text != masked[start:end] {
-				return
-			}
-			if plain, err := url.PathUnescape(v.Text); err == nil && plain != v.Text {
-				v.Text, v.IsEscaped = plain, true
-			}
-			values = append(values, v)
-		}
-		addPath := func(path string) {
-			before := ""
-			for _, at := range pathSegment.FindAllStringSubmatchIndex(path, -1) {
-				add(Value{Name: before, IsInPath: true}, at[2], at[3])
-				before = text[at[2]:at[3]]
-			}
-		}
-		addNamed := func(from int) {
-			for _, at := range namedValue.FindAllStringSubmatchIndex(masked[from:], -1) {
-				add(Value{Name: text[from+at[2] : from+at[3]]}, from+max(at[4], at[6]), from+max(at[5], at[7]))
-			}
-		}
+		found := valueFinder{index: i, text: text, masked: masked}
 		switch word := i - 2; {
 		case word >= len(r.Run):
 			if at := lastWord.FindStringIndex(masked); at != nil && !addressHeader.MatchString(headers[word-len(r.Run)]) { // a scheme such as Bearer may stand before it
-				add(Value{Name: headers[word-len(r.Run)], IsInHeader: true}, at[0], at[1])
+				found.add(Value{Name: headers[word-len(r.Run)], IsInHeader: true}, at[0], at[1])
 			}
 		case word == 0:
 		case i == 1 && formField.MatchString(masked):
 			for _, at := range formField.FindAllStringSubmatchIndex(masked, -1) {
-				add(Value{Name: text[at[2]:at[3]]}, at[4], at[5])
+				found.add(Value{Name: text[at[2]:at[3]]}, at[4], at[5])
 			}
 		case i == 0 || word > 0 && strings.Contains(text, "://"):
 			path, _, _ := strings.Cut(masked, "?")
-			addPath(path)
-			addNamed(len(path))
+			found.addPath(path)
+			found.addNamed(len(path))
 		case word > 0 && !strings.ContainsAny(text, "=: "):
-			add(Value{Name: r.Run[word-1], IsInPath: true}, 0, len(text))
+			found.add(Value{Name: r.Run[word-1], IsInPath: true}, 0, len(text))
 		default:
-			addNamed(0)
+			found.addNamed(0)
 		}
+		values = append(values, found.values...)
 	}
 	return values
+}
+
+// valueFinder collects the values in one text of a request. In masked, digits stand for the templates of that text.
+type valueFinder struct {
+	index        int
+	text, masked string
+	values       []Value
+}
+
+func (f *valueFinder) add(v Value, start, end int) {
+	v.Text, v.at = f.text[start:end], Field{text: f.index, start: start, end: end}
+	if v.Text != f.masked[start:end] {
+		return
+	}
+	if plain, err := url.PathUnescape(v.Text); err == nil && plain != v.Text {
+		v.Text, v.IsEscaped = plain, true
+	}
+	f.values = append(f.values, v)
+}
+
+func (f *valueFinder) addPath(path string) {
+	before := ""
+	for _, at := range pathSegment.FindAllStringSubmatchIndex(path, -1) {
+		f.add(Value{Name: before, IsInPath: true}, at[2], at[3])
+		before = f.text[at[2]:at[3]]
+	}
+}
+
+func (f *valueFinder) addNamed(from int) {
+	for _, at := range namedValue.FindAllStringSubmatchIndex(f.masked[from:], -1) {
+		f.add(Value{Name: f.text[from+at[2] : from+at[3]]}, from+max(at[4], at[6]), from+max(at[5], at[7]))
+	}
 }
 
 // IsIDName reports whether a field of that name is likely to identify something.

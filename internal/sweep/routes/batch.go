@@ -87,8 +87,10 @@ func withIDsOf(earlier *manifest.Request, recorded *har.Exchange, r manifest.Req
 	return r
 }
 
+func (l *lesson) worksAtAnyTime() bool { return !l.isUrgent && l.while == "" }
+
 func (l *lesson) mayJoinBatch() bool {
-	if l.judged == nil || l.isOfJobs || l.isUrgent || l.while != "" {
+	if l.judged == nil || l.isOfJobs || !l.worksAtAnyTime() {
 		return false
 	}
 	r := l.judged

@@ -24,7 +24,7 @@ func TestRoutesJudgeWhatAManifestHasNoQueryFor(t *testing.T) {
 		app + queries + pay:                     "order true, operations 0, [POST /orders/sample1 POST /orders/sample2 POST /pay/{{.Saved.idOfOrder}}]",
 		unnamed + queries + pay:                 "app.place has no key id",
 		app + "event: {when: topic == a}\n":     "event.when needs them",
-		"app: {start: [./shop], stdio: true}\n": "order false, operations 0, [place]",
+		"app: {start: [./shop], stdio: true}\n": "order false, operations 0, [the command place]",
 	} {
 		given, err := manifest.Parse("m.yaml", []byte("name: shop\nrelay: app\n"+text), fstest.MapFS{}, nil)
 		if err != nil {

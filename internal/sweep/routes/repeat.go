@@ -3,47 +3,62 @@ package routes
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
 // repeatCount is about as many orders as a fault-free run places, so that a rate limit or a small stock shows in time.
 const repeatCount = 12
 
-// tryToRepeat sets [trial.Route.Repeated], or says why not.
-func (l *lesson) tryToRepeat(ctx context.Context, job lessonJob) (obstacle string, _ error) {
+// obstacle says why a request could not be repeated. It is zero if it could.
+type obstacle struct {
+	why string
+	// acceptedCount is the number of calls that have worked. isExit means that a process has ended by itself.
+	acceptedCount int
+	isExit        bool
+}
+
+// tryToRepeat sets [trial.Route.Repeated], or returns the first obstacle. The end of a process counts most.
+func (l *lesson) tryToRepeat(ctx context.Context, job lessonJob) (first obstacle, _ error) {
 	requests, mayHaveExpired := l.judged.FreshRequests(l.Lesson), true
 	for _, request := range requests {
-		why, callCount, err := l.repeatWith(ctx, job, request)
-		if err != nil || why == "" {
-			return "", err
+		o, err := l.repeatWith(ctx, job, request)
+		if err != nil || o.why == "" || o.isExit {
+			return o, err
 		}
-		obstacle, mayHaveExpired = cmp.Or(obstacle, why), mayHaveExpired && callCount < 2 && l.isInStandingSystem
-		if callCount > 2 && callCount < repeatCount { // the values were good
+		first, mayHaveExpired = cmp.Or(first, o), mayHaveExpired && o.acceptedCount == 0 && l.isInStandingSystem
+		if wereValuesGood := o.acceptedCount > 1 && o.acceptedCount < repeatCount; wereValuesGood {
 			break
 		}
 	}
 	if !mayHaveExpired {
-		return obstacle, nil
+		return first, nil
 	}
-	obstacle, _, err := l.repeatWith(ctx, job.onBoot(), requests[0]) // only a boot sets the clock back for its login
-	return obstacle, err
+	return l.repeatWith(ctx, job.onBoot(), requests[0]) // only a boot sets the clock back for its login
 }
 
-func (l *lesson) repeatWith(ctx context.Context, job lessonJob, request manifest.Request) (obstacle string, callCount int, _ error) {
+func (l *lesson) repeatWith(ctx context.Context, job lessonJob, request manifest.Request) (found obstacle, _ error) {
 	var seen route.Lesson
 	err := job.observe(ctx, l.stateAtRest, l, func(ctx context.Context, o *trial.Observed) (err error) {
 		seen, err = l.send(ctx, o, request, repeatCount)
-		callCount = len(o.Calls())
+		found.acceptedCount = len(o.Calls())
+		if err != nil {
+			found.acceptedCount = max(0, found.acceptedCount-1)
+		}
 		return err
 	})
-	if why := describeTargetError(ctx, err); why != "" {
-		return why, callCount, nil
-	} else if err != nil {
-		return "", callCount, err
+	found.why = describeTargetError(ctx, err)
+	if failure, isOfTarget := errors.AsType[*trial.TargetError](err); isOfTarget && found.why != "" {
+		found.isExit = failure.Stage == target.StageExit
+		return found, nil
 	}
-	l.judged.Repeated, obstacle = l.judged.Repeat(request, seen)
-	return obstacle, callCount, nil
+	if err == nil {
+		seen.DuplicatedByProgram = l.DuplicatedByProgram
+		l.judged.Repeated, found.why = l.judged.Repeat(request, seen)
+	}
+	return found, err
 }

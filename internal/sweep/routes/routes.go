@@ -223,7 +223,7 @@ func (f *finder) add(name string, l *lesson) {
 func (f *finder) addSilent(name string, l *lesson, r *route.Route) {
 	for _, other := range lists.Keep(f.lessons, func(other *lesson) bool { return other.hasWorked() && !other.isSilent() && len(r.LeftOut) == 0 }) {
 		if other.learned.EndsRowOtherwise(l.Lesson) {
-			why := fmt.Sprintf("nothing has followed from its row in %s, which a worker has left in another state than those of %s; if that is intended, write owes: [] for this route",
+			why := fmt.Sprintf("nothing has followed from its row in %s, which has not ended as those of %s do; if that is intended, write owes: [] for this route",
 				strings.Join(other.learned.Outbox, " or "), other.Name)
 			f.found.Unjudged = append(f.found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: why})
 			return
@@ -262,13 +262,16 @@ func (f *finder) addJudged(name string, l *lesson, r *route.Route) {
 func (f *finder) findOrder(ctx context.Context, name string) error {
 	candidates := lists.Keep(f.lessons, func(l *lesson) bool {
 		isWanted := l.judged != nil && (name == "" || name == l.judged.Name)
-		return isWanted && !l.isUrgent && l.while == "" && l.judged.MayRepeat(l.Lesson)
+		return isWanted && l.worksAtAnyTime() && l.judged.MayRepeat(l.Lesson)
 	})
 	slices.SortStableFunc(candidates, func(a, b *lesson) int { return route.CompareAsOrders(a.judged.Route, b.judged.Route) })
 	for _, l := range candidates[:min(len(candidates), maxTriedOrders)] {
 		err := f.run.OnJobs(ctx, 1, func(ctx context.Context, job sweep.RequestObserver, _ int) error {
-			why, err := l.tryToRepeat(ctx, f.lessonJob(job))
-			f.run.Options.Log.Debug("route tried as an order", "route", l.judged.Name, "obstacle", why)
+			o, err := l.tryToRepeat(ctx, f.lessonJob(job))
+			f.run.Options.Log.Debug("route tried as an order", "route", l.judged.Name, "obstacle", o.why)
+			if o.isExit {
+				f.found.Doubts = append(f.found.Doubts, fmt.Sprintf("when %s was sent up to %d times without any fault, %s", l.judged.Name, repeatCount, o.why))
+			}
 			return err
 		})
 		if err != nil || l.judged.Repeated != nil {

@@ -66,6 +66,9 @@ func (f *finder) takeAll(ctx context.Context, first lessonJob, isWanted func(*sa
 		if f.lessonBySample[i], err = f.takeLesson(ctx, how, *f.samples[i]); err == nil {
 			err = f.lessonBySample[i].tryRetries(ctx, f.lessonJob(job))
 		}
+		if err == nil {
+			err = f.lessonBySample[i].tryDuplicates(ctx, f.lessonJob(job))
+		}
 		if err == nil && f.lessonBySample[i].ofJobs != nil {
 			err = f.lessonBySample[i].ofJobs.tryRetries(ctx, f.lessonJob(job))
 		}

@@ -43,6 +43,7 @@ def relay():
 def ask(broker, subject, body):
     """Returns the subject for the acknowledgement and the body of the answer, which is empty if nothing has come."""
     text = json.dumps(body)
+    broker.socket.settimeout(float(os.environ["PULL_TIMEOUT"]) if "PULL_TIMEOUT" in os.environ else None)
     broker.socket.sendall(f"PUB $JS.API.CONSUMER.{subject} {broker.inbox} {len(text)}\r\n{text}\r\n".encode())
     while (words := broker.line().split())[0] not in ("MSG", "HMSG"):
         broker.socket.sendall(b"PONG\r\n")

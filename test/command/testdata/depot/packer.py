@@ -1,7 +1,8 @@
 """A service whose orders can be stopped only until they are packed, and its worker. It needs depot.py beside it.
 
-These arguments change it. work: it is the worker. splits: a change commits before its outbox row. relay-packs: the relay packs the
-order when its event is out. slow: the worker acknowledges first, and a refund takes three seconds.
+These arguments change it. work: it is the worker. web, relay: it is only that part. newest-first, deletes-first: bugs of the relay.
+splits: a change commits before its outbox row. relay-packs: the relay packs the order when its event is out.
+slow: the worker acknowledges first, and a refund takes three seconds.
 """
 import json
 import os
@@ -39,7 +40,9 @@ class Handler(depot.Handler):
 def relay():
     db, broker = pg.Connection(depot.DATABASE), nats.Client(depot.BROKER)
     while True:
-        for event, ref, kind in db.run("SELECT id, ref, type FROM outbox"):
+        for event, ref, kind in db.run("SELECT id, ref, type FROM outbox ORDER BY n" + " DESC" * ("newest-first" in sys.argv)):
+            if "deletes-first" in sys.argv:
+                db.run("DELETE FROM outbox WHERE id = %s", event)
             broker.publish(os.environ["OUTBOXTEST_TOPIC"], json.dumps({"event": event, "ref": ref, "type": kind}).encode(), headers={})
             if "relay-packs" in sys.argv:
                 db.run(PACK, ref)
@@ -73,6 +76,9 @@ def work():
 
 if "work" in sys.argv:
     work()
+if "relay" in sys.argv:
+    relay()
 threading.excepthook = lambda _: os._exit(1)
-threading.Thread(target=relay, daemon=True).start()
+if "web" not in sys.argv:
+    threading.Thread(target=relay, daemon=True).start()
 ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()
