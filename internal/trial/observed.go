@@ -302,9 +302,8 @@ func (o *Observed) HoldEvents(state manifest.EventState) (release func()) {
 	return workload.HoldEvents(o.trial.proxyBoard, o.Publisher, nil, state).Release
 }
 
-// KillAtAcknowledgement kills a consumer just before its nth one, and restarts it. The broker then delivers that message again.
-func (o *Observed) KillAtAcknowledgement(program faults.Role, n int) error {
+// KillAt kills a process at the point, and restarts it.
+func (o *Observed) KillAt(at faults.Point) error {
 	o.trial.health.TolerateTargetErrors()
-	at := faults.Point{Link: program.Instance(0).To(faults.Broker), Label: string(label.Ack), N: n, Moment: faults.Before}
 	return o.trial.proxyBoard.ScheduleNextSegmentFaults([]faults.Fault{{Do: faults.Kill, At: &at}})
 }

@@ -1,7 +1,6 @@
 package route
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -62,38 +61,6 @@ func (r *Route) recordOfConsumer(program faults.Role, l Lesson) footprint.Record
 		Deliveries: r.deliveriesIn(l)[program], Commits: l.commitsFor(program, r.Outbox), Calls: l.CallsByProgram[program], MachineNames: l.Background.MachineNames,
 		TablesAboutEvents: l.tablesOf(program, event.isInRow), TablesKeyedByEvents: l.tablesOf(program, event.isKeyOfRow),
 	}
-}
-
-// PossibleLogs has the consumers that add a row with an event's id or type beside another effect that could be repeated. Only a duplicate
-// shows whether that row logs each attempt. The value is the number of that delivery, from 1.
-func (r *Route) PossibleLogs(l Lesson) map[faults.Role]int {
-	var keysOfOutbox []string // one request does not show which field of a message is its id
-	for _, c := range l.Commits {
-		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return slices.Contains(r.Outbox, row.Table) }) {
-			keysOfOutbox = append(keysOfOutbox, lists.Keep(keysOf(row), hasGeneratedPart)...)
-		}
-	}
-	numberByProgram := map[faults.Role]int{}
-	for program, effectsByType := range r.Effects {
-		keyed := l.tablesOf(program, event.isKeyOfRow)
-		for i, e := range lists.Keep(eventsIn(l.Delivered...), func(e event) bool { return e.Program == program }) {
-			fields, _ := r.read(e, l.Calls[0].Token)
-			names := append(lists.Keep(keysOfOutbox, e.has), fields.ID, e.eventType)
-			namesEvent := func(value string) bool { return slices.Contains(names, value) }
-			repeatable := lists.Keep(effectsByType[e.eventType], func(f manifest.Effect) bool {
-				addsEachTime := f.Verb == manifest.Insert || f.Verb == manifest.Adjust
-				return addsEachTime && !slices.Contains(keyed, f.Table) && !slices.Contains(r.Outbox, f.Table)
-			})
-			mayBeLog := func(row outboxrow.Change) bool {
-				isEffect := slices.ContainsFunc(repeatable, func(f manifest.Effect) bool { return f.Table == row.Table })
-				return row.Adds() && isEffect && slices.ContainsFunc(valuesOf(row), namesEvent)
-			}
-			if len(repeatable) > 1 && slices.ContainsFunc(l.Commits, func(c Commit) bool { return slices.ContainsFunc(c.Changes, mayBeLog) }) {
-				numberByProgram[program] = cmp.Or(numberByProgram[program], i+1)
-			}
-		}
-	}
-	return numberByProgram
 }
 
 // doubtCallsInVain keeps a run from passing without a consumer that fails at its calls, which would hide just that.

@@ -34,7 +34,7 @@ type Lesson struct {
 	Again *Activity
 	// Retries begin at some of the [Route.Stops].
 	Retries []Retry
-	// DuplicatedByProgram has the same lesson with a second delivery, for some of the [Route.PossibleLogs].
+	// DuplicatedByProgram has the same lesson with a second delivery, for some of the [Route.WantedDuplicates].
 	DuplicatedByProgram map[faults.Role]Lesson
 	// EarlierRows are the changes of the earlier requests. The log of a database lacks the old version of a row.
 	EarlierRows []outboxrow.Change
