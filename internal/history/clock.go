@@ -1,6 +1,11 @@
 package history
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
 
 // ClockSkip is one step of the clock that the target and the database share. The times in a history are the target's, so
 // the event's own time is the end of the step.
@@ -27,4 +32,17 @@ func (e *Event) skippedTime() time.Duration {
 		return 0
 	}
 	return e.Clock.By
+}
+
+// HasOnlyWaitedSinceSkip reports whether the clock has skipped in the life of an instance's latest process, and that process has got no
+// message since.
+func HasOnlyWaitedSinceSkip(h []Event, instance string) bool {
+	for _, e := range slices.Backward(h) {
+		isStart := e.Process != nil && e.Process.Instance == instance && e.Process.What == ProcessStarted
+		isDelivery := e.Wire != nil && InstanceOf(e.Wire.Link) == instance && label.KindOf(e.Wire.Label) == label.KindDeliver
+		if isStart || isDelivery || e.Clock != nil {
+			return e.Clock != nil
+		}
+	}
+	return false
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -16,7 +15,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
-	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/wire"
@@ -106,19 +104,10 @@ func (l *Live) OnExit(isCauseGone func(*target.Instance) bool) {
 // stopsSkippingFor reports whether a step of the clock may have ended a consumer, and then keeps the clock real. A broker is not on
 // the clock, so a step can make a wait for it time out.
 func (l *Live) stopsSkippingFor(in *target.Instance) bool {
-	const timeToExit = 2 * time.Second
-	if !in.ID.Is(faults.Consumer) || !l.trial.recorder.HasSkippedWithin(timeToExit) {
+	if !in.ID.Is(faults.Consumer) || !history.HasOnlyWaitedSinceSkip(l.History(), in.ID.String()) {
 		return false
 	}
-	for _, e := range slices.Backward(l.History()) {
-		if e.Clock != nil {
-			break
-		}
-		if e.Wire != nil && strings.HasPrefix(e.Wire.Link, in.ID.String()+"/") && label.KindOf(string(e.Wire.Label)) == label.KindDeliver {
-			return false
-		}
-	}
-	l.trial.skipper.Choice.UseRealClock(in.ID.String() + " has exited right after the clock had skipped")
+	l.trial.skipper.Choice.UseRealClock(in.ID.String() + " has exited after the clock had skipped")
 	return true
 }
 
