@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -182,6 +183,14 @@ func TestASilentRequestIsComparedWithAnotherRoutesOutbox(t *testing.T) {
 	r := mustLearn(t, lessonWith("sent"))
 	for state, want := range map[string]bool{"sent": false, "new": true, "failed": true} {
 		wantEqual(t, state, r.EndsRowOtherwise(lessonWith(state)), want)
+	}
+	for table, want := range map[string]bool{"t2": true, "orders": false} { // no name tells which of them is only an outbox
+		l := shopLesson(1)
+		row := rowOf(outboxrow.Insert, table, "1001", "payload", l.Commits[0].Changes[1].Row[1].Value, "state", "new")
+		l.Commits[0].Changes = append(lists.Keep(l.Commits[0].Changes[:1], func(c outboxrow.Change) bool { return c.Table != table }), row)
+		l.Commits[1] = commitOf(l.Commits[1].At, faults.Relay, rowOf(outboxrow.Update, table, "1001", "payload", row.Row[1].Value, "state", "sent"))
+		untouched := Lesson{Calls: l.Calls, Commits: l.Commits[:1], Background: l.Background}
+		wantEqual(t, "an untouched row in "+table, mustLearn(t, l).EndsRowOtherwise(untouched), want)
 	}
 	for rowCount, want := range map[int]int{1: 1, 2: 0} { // an insert that is tried again is not lost
 		l := shopLesson(1)

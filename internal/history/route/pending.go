@@ -57,10 +57,11 @@ func (r *Route) countPending(commits []Commit) (count int64) {
 }
 
 // EndsRowOtherwise reports whether a request without an output has added a row to this route's outbox, which has not ended as this
-// route's rows do. A row that no worker has touched counts only in a table that holds nothing else, as far as its name tells.
+// route's rows do. A row that no worker has touched does not count in a table that holds the business too, such as a draft among orders.
 func (r *Route) EndsRowOtherwise(silent Lesson) bool {
 	isWork := slices.ContainsFunc(silent.rowsOf(silent.Calls[0]), func(row outboxrow.Change) bool {
-		return row.Adds() && slices.Contains(r.Outbox, row.Table) && isNamedAsOutbox(row)
+		holdsBusiness := row.Table == r.First.Table && !isNamedAsOutbox(row)
+		return row.Adds() && slices.Contains(r.Outbox, row.Table) && !holdsBusiness
 	})
 	for _, row := range r.followOutboxRows(silent.Commits) {
 		isWork = isWork || len(row.marks) > 0
