@@ -16,6 +16,7 @@ import (
 
 // learnEffects finds what each consumer commits and calls for the outputs.
 func (r *Route) learnEffects(l Lesson) {
+	r.receivers = l.receiversOfMessages()
 	l = l.withGuests(r)
 	r.Effects, r.OldRows = map[faults.Role]manifest.Footprint{}, l.oldVersions()
 	deliveries := r.deliveriesIn(l)
@@ -33,7 +34,7 @@ func (r *Route) learnEffects(l Lesson) {
 			withDuplicate = r.recordOfConsumer(program, duplicated.withGuests(r))
 		}
 		if learned := footprint.IgnoreLogs(footprint.Learn(record), withDuplicate); len(learned) > 0 {
-			r.Effects[program] = learned
+			r.addEffects(program, learned)
 			r.noteLogs(program, learned)
 			continue
 		}

@@ -14,7 +14,9 @@ func (r *Route) Owe(entry manifest.Route) {
 	seen := r.Entry().Owes
 	for _, line := range lists.Keep(entry.Owes, func(line string) bool { return !slices.Contains(seen, line) && !entry.IsWaived(line) }) {
 		owed, _ := manifest.ParseOwed(line) // the manifest's check has read it
-		r.oweLost(owed)
+		if !r.hasMoved(owed, entry) {
+			r.oweLost(owed)
+		}
 	}
 	for _, line := range lists.Keep(seen, entry.IsWaived) {
 		r.LeftOut = lists.AppendNew(r.LeftOut, line+", which the manifest waives")

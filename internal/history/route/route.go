@@ -64,6 +64,8 @@ type Route struct {
 	jobEffects map[string]string
 	// calledByGuests names the destinations to which only a consumer inside the app or the relay sends.
 	calledByGuests []string
+	// receivers has the programs that have got each message of the lesson.
+	receivers [][]faults.Role
 	// callsInVain has a line for each consumer that has made calls, of which none counts as its effect.
 	callsInVain []manifest.Owed
 	// footprint has the changes that the app has committed before its answer.

@@ -30,8 +30,10 @@ type ConsumerFootprint struct {
 	// commits are those of the last reading. Their rows are parsed only once.
 	commits   []footprint.Commit
 	positions []int64
-	tables    []database.Table
-	outcomes  []footprint.Outcome
+	// authors has the program that has made each commit, as far as that is known.
+	authors  []faults.Role
+	tables   []database.Table
+	outcomes []footprint.Outcome
 	// activity is [deliveryLog.activityByProgram] at the last reading.
 	activity int
 	readAt   time.Time
@@ -112,13 +114,16 @@ func (l *deliveryLog) addCall(e history.Event) {
 
 // recordOf returns the deliveries to a program, and its commits at the last reading.
 func (r *Reader) recordOf(c *ConsumerFootprint) footprint.Record {
-	calls := r.Recorder.CallsOf(c.Program)
+	return r.recordWith(c.Program, c.commits)
+}
+
+func (r *Reader) recordWith(program faults.Role, commits []footprint.Commit) footprint.Record {
+	calls := r.Recorder.CallsOf(program)
 	r.readDeliveries() // they are read last, so that no commit lacks its own
-	commits := c.commits
 	if r.isOfRoute() {
 		commits = append([]footprint.Commit{{Changes: r.Commits.Route.Route.OldRows}}, commits...)
 	}
-	return footprint.Record{Deliveries: r.withOrderNames(r.deliveries.byProgram[c.Program]), Commits: commits, Calls: calls, Faults: r.faultsOf(c.Program), OrderTable: r.Commits.OrderTable, IsOldOrder: r.isNameOfOldOrder}
+	return footprint.Record{Deliveries: r.withOrderNames(r.deliveries.byProgram[program]), Commits: commits, Calls: calls, Faults: r.faultsOf(program), OrderTable: r.Commits.OrderTable, IsOldOrder: r.isNameOfOldOrder}
 }
 
 // faultsOf leaves out the faults on the other roles' processes.
@@ -227,15 +232,25 @@ func (r *Reader) isFinalReading() bool { return r.finalEvents != nil }
 
 func (r *Reader) outcomesOf(ctx context.Context, c *ConsumerFootprint) ([]footprint.Outcome, error) {
 	r.readDeliveries()
-	isRead, err := r.readCommitsIfDue(ctx, c, len(r.deliveries.byProgram[c.Program]), r.deliveries.activityByProgram[r.Recorder.Guests.ProcessOf(c.Program)])
+	standIns := r.standInsOf(c)
+	var deliveryCount, activity int
+	for _, program := range append(standIns, c.Program) {
+		deliveryCount += len(r.deliveries.byProgram[program])
+		activity += r.deliveries.activityByProgram[r.Recorder.Guests.ProcessOf(program)]
+	}
+	isRead, err := r.readCommitsIfDue(ctx, c, deliveryCount, activity)
 	switch {
 	case !isRead:
+		return c.outcomes, err
 	case r.Recorder.Guests.ProcessOf(c.Program) != c.Program:
 		c.outcomes = footprint.CountOfGuest(r.recordOf(c), c.Footprint)
 	case r.isFinalReading(): // before it, a rival's commit must not end the wait for the consumer's own
 		c.outcomes = footprint.CountAmongRivals(r.recordOf(c), c.Footprint)
 	default:
 		c.outcomes = footprint.Count(r.recordOf(c), c.Footprint)
+	}
+	if len(standIns) > 0 {
+		c.outcomes = footprint.CountWithStandIns(c.outcomes, r.recordOf(c), r.recordsOf(standIns, c), c.Footprint)
 	}
 	return c.outcomes, err
 }
@@ -319,11 +334,13 @@ func (r *Reader) findOwnCommits(c *ConsumerFootprint, decoded []database.Commit)
 	case r.isFinalReading(), slices.ContainsFunc(c.commits, c.mayBeUnmatchedEffect):
 		view := history.NewView(r.Recorder.History())
 		callersOf := view.AppCallers()
+		c.authors = nil
 		for i, tx := range r.Commits.MatchToExchanges(view, decoded) {
 			var callers history.Callers
 			if r.isOfRoute() { // the effects of orders are learned without the app's commits
 				callers = callersOf(tx.CommittedBy)
 			}
+			c.authors = append(c.authors, cmp.Or(callers.Only(), tx.CommittedBy.Program()))
 			isCalled := slices.Contains(callers.Waiting, c.Program)
 			mayBeCalled := isCalled || slices.Contains(callers.Earlier, c.Program)
 			c.commits[i].IsOwn = tx.CommittedBy.Program() == c.Program || isCalled

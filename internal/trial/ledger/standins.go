@@ -1,0 +1,33 @@
+package ledger
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+)
+
+// standInsOf returns the programs that have got an event which the route's lesson gave to the consumer, and not to them.
+func (r *Reader) standInsOf(c *ConsumerFootprint) []faults.Role {
+	if !r.isOfRoute() {
+		return nil
+	}
+	isOwed := func(d footprint.Delivery) bool { return len(c.Footprint.Of(d.Type)) > 0 }
+	return lists.Keep(slices.Sorted(maps.Keys(r.deliveries.byProgram)), func(program faults.Role) bool {
+		return r.Commits.Route.Route.MayStandIn(program, c.Program) && slices.ContainsFunc(r.deliveries.byProgram[program], isOwed)
+	})
+}
+
+// recordsOf returns what other programs have got, and what they have committed in the consumer's database.
+func (r *Reader) recordsOf(programs []faults.Role, c *ConsumerFootprint) (records []footprint.Record) {
+	for _, program := range programs {
+		commits := slices.Clone(c.commits)
+		for i := range commits {
+			commits[i].IsOwn = i < len(c.authors) && c.authors[i] == program
+		}
+		records = append(records, r.recordWith(program, commits))
+	}
+	return records
+}
