@@ -8,10 +8,11 @@ import (
 	"maps"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/moby/buildkit/frontend/dockerfile/command"
+	"github.com/moby/buildkit/frontend/dockerfile/parser"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 )
@@ -72,9 +73,6 @@ func copyTarReplacing(to *tar.Writer, from *tar.Reader, name, text string) error
 	}
 }
 
-// hereDocumentPattern matches the start of a here-document, and captures the word that ends it.
-var hereDocumentPattern = regexp.MustCompile(`<<-?["']?([A-Za-z_]\w*)`)
-
 // addLabelsToDockerfile adds a LABEL instruction after each FROM, so that all later layers inherit the labels. Labels in the
 // build options would apply only to the last layer, and the cleanup could not find the earlier layers.
 func addLabelsToDockerfile(dockerfile string, labels map[string]string) string {
@@ -82,33 +80,15 @@ func addLabelsToDockerfile(dockerfile string, labels map[string]string) string {
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
 		label += fmt.Sprintf(" %q=%q", name, labels[name])
 	}
-	lines := strings.Split(dockerfile, "\n")
-	var all []string
-	instruction := "" // the instruction that continues from the previous line
-	for i := 0; i < len(lines); i++ {
-		all = append(all, lines[i])
-		line := strings.TrimSpace(strings.TrimPrefix(lines[i], "\ufeff"))
-		if line == "" || line[0] == '#' {
-			continue // blank lines and comments may appear in the middle of a multi-line instruction
-		}
-		if instruction == "" {
-			instruction = strings.ToUpper(strings.Fields(line)[0])
-		}
-		if word := hereDocumentPattern.FindStringSubmatch(line); word != nil && instruction != "FROM" {
-			if end := slices.IndexFunc(lines[i+1:], func(l string) bool { return strings.TrimSpace(l) == word[1] }); end >= 0 {
-				all = append(all, lines[i+1:i+end+2]...)
-				i += end + 1
-				instruction = ""
-				continue
-			}
-		}
-		if strings.HasSuffix(line, `\`) {
-			continue
-		}
-		if instruction == "FROM" {
-			all = append(all, label)
-		}
-		instruction = ""
+	parsed, err := parser.Parse(strings.NewReader(dockerfile))
+	if err != nil { // the engine will say what is wrong
+		return dockerfile
 	}
-	return strings.Join(all, "\n")
+	lines := strings.Split(dockerfile, "\n")
+	for _, instruction := range slices.Backward(parsed.AST.Children) {
+		if strings.EqualFold(instruction.Value, command.From) {
+			lines = slices.Insert(lines, instruction.EndLine, label)
+		}
+	}
+	return strings.Join(lines, "\n")
 }

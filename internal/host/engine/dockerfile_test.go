@@ -16,7 +16,9 @@ func TestWithLabels(t *testing.T) {
 			"# syntax=x\nARG V=1\nfrom go:$V AS build\nLABEL\nRUN make\n\nFROM scratch\nLABEL\nCOPY --from=build /a /a\n"},
 		{"over several lines", "FROM \\\n# the newest\n\n  scratch \\ \n AS a\nRUN a \\\n  FROM b\n", "FROM \\\n# the newest\n\n  scratch \\ \n AS a\nLABEL\nRUN a \\\n  FROM b\n"},
 		{"a file in it", "FROM a\nCOPY <<-\"END\" /q.sql\n\tSELECT 1\n\tFROM orders\n\tEND\nFROM b\n", "FROM a\nLABEL\nCOPY <<-\"END\" /q.sql\n\tSELECT 1\n\tFROM orders\n\tEND\nFROM b\nLABEL\n"},
-		{"no file in it", "FROM a\nRUN cat <<END\nFROM b\n", "FROM a\nLABEL\nRUN cat <<END\nFROM b\nLABEL\n"},
+		{"a shift is no file", "FROM a\nRUN echo $((1<<N))\nFROM b\n", "FROM a\nLABEL\nRUN echo $((1<<N))\nFROM b\nLABEL\n"},
+		{"another escape", "# escape=`\nFROM `\n a\n", "# escape=`\nFROM `\n a\nLABEL\n"},
+		{"broken", "FROM a\nRUN cat <<END\n", "FROM a\nRUN cat <<END\n"},
 		{"of Windows", "\ufeffFROM a\r\nRUN b\r\n", "\ufeffFROM a\r\nLABEL\nRUN b\r\n"},
 		{"none", "", ""},
 	} {

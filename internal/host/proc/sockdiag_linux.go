@@ -2,12 +2,11 @@ package proc
 
 import (
 	"encoding/binary"
-	"errors"
 	"net"
 	"net/netip"
-	"syscall"
 	"time"
 
+	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
 )
 
@@ -37,7 +36,7 @@ type socketInfo struct {
 // connectedSocketsByNetlink does the same as [SocketsConnectedTo], and asks the kernel.
 func connectedSocketsByNetlink(to netip.AddrPort) (all []Socket, err error) {
 	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} { // an IPv6 socket can connect to an IPv4 address
-		found, err := askSockDiag(sockDiagRequest(unix.NLM_F_DUMP, family, 1<<tcpEstablished, to.Port()))
+		found, err := askSockDiag(sockDiagRequest(netlink.Dump, family, 1<<tcpEstablished, to.Port()))
 		if err != nil {
 			return nil, err
 		}
@@ -51,69 +50,42 @@ func connectedSocketsByNetlink(to netip.AddrPort) (all []Socket, err error) {
 }
 
 // sockDiagRequest builds a request for TCP sockets that lead to a port. The parameter states has a bit for each state.
-func sockDiagRequest(flags uint16, family byte, states uint32, port uint16) []byte {
-	message := make([]byte, unix.NLMSG_HDRLEN+diagRequestBytes)
-	binary.NativeEndian.PutUint32(message, uint32(len(message)))
-	binary.NativeEndian.PutUint16(message[4:], unix.SOCK_DIAG_BY_FAMILY)
-	binary.NativeEndian.PutUint16(message[6:], unix.NLM_F_REQUEST|flags)
-	request := message[unix.NLMSG_HDRLEN:]
+func sockDiagRequest(flags netlink.HeaderFlags, family byte, states uint32, port uint16) netlink.Message {
+	request := make([]byte, diagRequestBytes)
 	request[0], request[1] = family, unix.IPPROTO_TCP
 	binary.NativeEndian.PutUint32(request[diagStates:], states)
 	binary.BigEndian.PutUint16(request[diagTargetPort:], port)
-	return message
+	return netlink.Message{Header: netlink.Header{Type: unix.SOCK_DIAG_BY_FAMILY, Flags: netlink.Request | flags}, Data: request}
 }
 
 // oneSocketRequest builds a request for the socket between two IPv4 addresses. It also finds an IPv6 socket that has
 // dialled an IPv4 address.
-func oneSocketRequest(from, to *net.TCPAddr) []byte {
+func oneSocketRequest(from, to *net.TCPAddr) netlink.Message {
 	message := sockDiagRequest(0, unix.AF_INET, ^uint32(0), uint16(to.Port))
-	request := message[unix.NLMSG_HDRLEN:]
-	binary.BigEndian.PutUint16(request[diagSourcePort:], uint16(from.Port))
-	copy(request[diagSourceAddr:], from.IP.To4())
-	copy(request[diagTargetAddr:], to.IP.To4())
-	binary.NativeEndian.PutUint64(request[diagCookie:], ^uint64(0)) // INET_DIAG_NOCOOKIE
+	binary.BigEndian.PutUint16(message.Data[diagSourcePort:], uint16(from.Port))
+	copy(message.Data[diagSourceAddr:], from.IP.To4())
+	copy(message.Data[diagTargetAddr:], to.IP.To4())
+	binary.NativeEndian.PutUint64(message.Data[diagCookie:], ^uint64(0)) // INET_DIAG_NOCOOKIE
 	return message
 }
 
 // askSockDiag sends a request to the kernel, and returns the sockets of its reply.
-func askSockDiag(request []byte) (found []socketInfo, err error) {
-	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_SOCK_DIAG)
+func askSockDiag(request netlink.Message) (found []socketInfo, _ error) {
+	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, nil)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = unix.Close(fd) }()
-	if err := unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, new(unix.NsecToTimeval(sockDiagTimeout.Nanoseconds()))); err != nil {
+	defer func() { _ = conn.Close() }()
+	if err := conn.SetDeadline(time.Now().Add(sockDiagTimeout)); err != nil {
 		return nil, err
 	}
-	if err := unix.Sendto(fd, request, 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
-		return nil, err
-	}
-	buffer := make([]byte, 32<<10) // more than the kernel sends at once
-	for {
-		n, _, err := unix.Recvfrom(fd, buffer, 0)
-		if errors.Is(err, unix.EINTR) {
-			continue
-		} else if err != nil {
-			return nil, err
-		}
-		messages, err := syscall.ParseNetlinkMessage(buffer[:n])
-		if err != nil {
-			return nil, err
-		}
-		for _, m := range messages {
-			switch {
-			case m.Header.Type == unix.NLMSG_DONE:
-				return found, nil
-			case m.Header.Type == unix.NLMSG_ERROR && len(m.Data) >= 4:
-				return nil, syscall.Errno(-int32(binary.NativeEndian.Uint32(m.Data)))
-			case m.Header.Type == unix.SOCK_DIAG_BY_FAMILY && len(m.Data) >= diagReplyBytes:
-				found = append(found, parseSocketInfo(m.Data))
-			}
-			if binary.NativeEndian.Uint16(request[6:])&unix.NLM_F_DUMP == 0 { // only a dump has several messages
-				return found, nil
-			}
+	replies, err := conn.Execute(request)
+	for _, m := range replies {
+		if len(m.Data) >= diagReplyBytes {
+			found = append(found, parseSocketInfo(m.Data))
 		}
 	}
+	return found, err
 }
 
 func parseSocketInfo(reply []byte) socketInfo {

@@ -2,7 +2,8 @@
 //
 // Each trial starts a keeper for each instance, and most of that start would go to initializing the harness's other packages. So
 // the keeper runs in this package's init function. Go calls that early only while the package imports little: net, regexp and
-// path/filepath each come after hundreds of other packages.
+// path/filepath each come after hundreds of other packages. The libraries for netlink and nftables import net, so it writes those
+// few messages itself.
 package inside
 
 // EnvVar names the variable that makes a process the keeper.

@@ -8,6 +8,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+
+	"github.com/moby/buildkit/frontend/dockerfile/parser"
 )
 
 // stage is what a stage of a Dockerfile runs, and where in the folder its files come from.
@@ -72,15 +75,29 @@ type dockerfile struct {
 	stageCount      int
 }
 
-// readDockerfile returns the target stage, or else the last one. A missing file gives an empty stage.
+const maxInstructions = 300
+
+// readDockerfile returns the target stage, or else the last one. A missing or broken file gives an empty stage.
 func (r *reader) readDockerfile(file, context, target string, args map[string]string) *stage {
 	d := dockerfile{patterns: r.patterns, args: args, global: newStage(context), stageByName: map[string]*stage{}}
 	d.current = d.global
-	text := r.compiled(`\\[ \t]*\n`).ReplaceAllString(r.compiled(`(?m)^[ \t]*#.*\n`).ReplaceAllString(r.text(file), ""), " ")
-	for _, m := range r.compiled(`(?m)^[ \t]*([A-Za-z]+)((?:[ \t]+--\S+)*)[ \t]+(.*)`).FindAllStringSubmatch(text, 300) {
-		d.read(strings.ToUpper(m[1]), m[2], m[3])
+	parsed, err := parser.Parse(strings.NewReader(r.text(file)))
+	if err != nil {
+		return d.current
+	}
+	for _, instruction := range parsed.AST.Children[:min(len(parsed.AST.Children), maxInstructions)] {
+		d.read(strings.ToUpper(instruction.Value), strings.Join(instruction.Flags, " "), argumentsOf(instruction))
 	}
 	return cmp.Or(d.stageByName[strings.ToLower(target)], d.current)
+}
+
+// argumentsOf returns what follows an instruction's name and flags as it is written, because a shell has yet to expand it.
+func argumentsOf(instruction *parser.Node) string {
+	rest := instruction.Original
+	for range 1 + len(instruction.Flags) {
+		rest = strings.TrimLeftFunc(strings.TrimSpace(rest), func(r rune) bool { return !unicode.IsSpace(r) })
+	}
+	return strings.TrimSpace(rest)
 }
 
 func (d *dockerfile) read(instruction, flags, rest string) {

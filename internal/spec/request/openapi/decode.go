@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // decode returns a file's tree as encoding/json would make it. A number is a [json.Number], so that a long id keeps its digits.
@@ -16,7 +16,8 @@ func decode(text []byte) (tree any, _ error) {
 	if object := map[string]any{}; decoder.Decode(&object) == nil {
 		return object, nil
 	}
-	// The manifest's parser, and this library's own decoding into maps, take a time that grows with the square of a mapping's keys.
+	// The manifest's parser needs four times the time and three times the memory for a large document. It, and this library's own
+	// decoding into maps, also take a time that grows with the square of a mapping's keys.
 	var root yaml.Node
 	if err := yaml.Unmarshal(text, &root); err != nil || len(root.Content) == 0 {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // resourcePaths and resourceSchema describe the resource NTH as a generator does. It refers to the resource NEXT, and so in the end to itself.
