@@ -27,11 +27,11 @@ type AppliedQuery struct {
 }
 
 // queryEffects runs all applied queries. After an error it also returns the effects so far.
-func (r *Reader) queryEffects(ctx context.Context) (all []properties.Effect, err error) {
-	for _, a := range r.Applied {
-		effects, err := a.read(ctx, r.OldRows)
+func (ec *effectCounter) queryEffects(ctx context.Context) (all []properties.Effect, err error) {
+	for _, a := range ec.Applied {
+		effects, err := a.read(ctx, ec.OldRows)
 		effects = slices.DeleteFunc(effects, func(e properties.Effect) bool { return slices.Contains(a.NamesOfOthers, e.Consumer) })
-		if all = append(all, r.withOvertakenEvents(a, effects)...); err != nil {
+		if all = append(all, ec.withOvertakenEvents(a, effects)...); err != nil {
 			return all, withProgram(err, a.Program)
 		}
 	}
@@ -39,13 +39,13 @@ func (r *Reader) queryEffects(ctx context.Context) (all []properties.Effect, err
 }
 
 // withOvertakenEvents counts a delivered event as applied if its order has changed while it waited. A correct consumer may do nothing for it.
-func (r *Reader) withOvertakenEvents(a *AppliedQuery, effects []properties.Effect) []properties.Effect {
-	if !r.Operations.hasOvertakingCall() {
+func (ec *effectCounter) withOvertakenEvents(a *AppliedQuery, effects []properties.Effect) []properties.Effect {
+	if !ec.Operations.hasOvertakingCall() {
 		return effects
 	}
-	r.readDeliveries()
-	for _, d := range r.withOrderNames(r.deliveries.byProgram[a.Program]) {
-		for _, consumer := range r.Consumers {
+	ec.deliveries.update()
+	for _, d := range ec.orders.withOrderNames(ec.deliveries.byProgram[a.Program]) {
+		for _, consumer := range ec.Consumers {
 			if d.MayHaveNoEffect && !slices.Contains(a.NamesOfOthers, consumer) && history.CountEffects(effects, d.ID, consumer) == 0 {
 				effects = append(slices.Clip(effects), properties.Effect{EventID: d.ID, Consumer: consumer, Count: 1})
 			}

@@ -30,7 +30,7 @@ func (r *Reader) RecordControl(ctx context.Context, stop history.ControlStop, ev
 		}
 	}
 	if len(events) > 0 {
-		effects, err := r.queryEffects(ctx)
+		effects, err := r.effects.queryEffects(ctx)
 		if err != nil {
 			return r.Notes.CollectErrorInDryRun(err)
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
-	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -39,148 +38,48 @@ type ConsumerFootprint struct {
 	readAt   time.Time
 }
 
-// deliveryLog holds the deliveries in the part of the history that has been read.
-type deliveryLog struct {
-	readCount, faultCount, probeCount int
-	batchesByProgram                  map[faults.Role]*batchCounter
-	byProgram                         map[faults.Role][]footprint.Delivery
-	// activityByProgram counts the deliveries and the writes.
-	activityByProgram map[faults.Role]int
-	faultEvents       []history.Event
-	// calls stand for the deliveries to handlers.
-	calls []footprint.Delivery
+// orderLedger is what an [effectCounter] needs of the reading to which it contributes.
+type orderLedger interface {
+	withOrderNames([]footprint.Delivery) []footprint.Delivery
+	isNameOfOldOrder(name string) bool
+	// committedCalls reads the ledger of orders anew, and returns the tokens in it.
+	committedCalls(context.Context) (map[string]bool, error)
+	isFinalReading() bool
+	// isRoutineReading is true if no decision rests on the reading.
+	isRoutineReading() bool
 }
 
-func newDeliveryLog() deliveryLog {
-	return deliveryLog{byProgram: map[faults.Role][]footprint.Delivery{}, activityByProgram: map[faults.Role]int{}, batchesByProgram: map[faults.Role]*batchCounter{}}
-}
-
-func (r *Reader) readDeliveries() {
-	l, events := &r.deliveries, r.Recorder.History()
-	for _, e := range events[l.readCount:] {
-		if e.Fault != nil || e.Probe != nil {
-			l.faultCount++
-		}
-		if e.Fault != nil {
-			l.faultEvents = append(l.faultEvents, e)
-		}
-		if e.Probe != nil {
-			l.probeCount++
-		}
-		if e.Call != nil {
-			l.addCall(e)
-		}
-		if e.Wire != nil {
-			r.readTraffic(e)
-		}
-	}
-	l.readCount = len(events)
-}
-
-func (r *Reader) readTraffic(e history.Event) {
-	l, program, kind := &r.deliveries, history.ProgramBehind(e.Wire), label.KindOf(e.Wire.Label)
-	if isMessage := e.Wire.EventID != "" || history.IsOfCalls(e.Wire); e.Wire.Write || e.Wire.Ended != "" || isMessage {
-		l.activityByProgram[history.ProgramOf(e.Wire.Link)]++
-	}
-	batches := l.batchesByProgram[program]
-	if batches == nil {
-		batches = &batchCounter{}
-		l.batchesByProgram[program] = batches
-	}
-	if e.Wire.What == history.WireRequest || e.Wire.What == history.WireOneWay {
-		batches.observe(kind)
-	}
-	if !kind.MayDeliver() {
-		return
-	}
-	for _, old := range r.Recorder.OldEventsOf(e.Wire) { // without them, their commits would count for another event
-		event := footprint.Event{ID: old.ID, Type: old.Type, OrderNames: []string{old.Order}, IsOld: true}
-		l.byProgram[program] = append(l.byProgram[program], footprint.Delivery{Event: event, At: e.At, EarlierFaults: l.faultCount})
-	}
-	for i, c := range e.Wire.Carried() {
-		batches.deliver(c.EventID)
-		l.byProgram[program] = append(l.byProgram[program], footprint.Delivery{
-			Event: footprint.Event{ID: c.EventID, Type: r.Recorder.EventType(e.Wire, i), OrderNames: []string{c.Order}},
-			At:    e.At, EarlierFaults: l.faultCount, EarlierBatchEnds: batches.endCount + l.probeCount,
-		})
-	}
-}
-
-func (l *deliveryLog) addCall(e history.Event) {
-	o := cmp.Or(e.Call.Operation, &history.Operation{Name: manifest.OperationPlace, Order: e.Call.Order})
-	event := footprint.Event{ID: callPrefix + e.Call.Order, Type: o.Name, OrderNames: []string{o.Order}}
-	l.calls = append(l.calls, footprint.Delivery{Event: event, At: e.At, EarlierFaults: l.faultCount})
+// effectCounter finds how often the consumers and the handlers have applied each event, by their queries or in the commit log.
+type effectCounter struct {
+	*Config
+	orders     orderLedger
+	deliveries deliveryLog
+	ofHandlers *ConsumerFootprint // nil unless the manifest has handlers.effects
 }
 
 // recordOf returns the deliveries to a program, and its commits at the last reading.
-func (r *Reader) recordOf(c *ConsumerFootprint) footprint.Record {
-	return r.recordWith(c.Program, c.commits)
+func (ec *effectCounter) recordOf(c *ConsumerFootprint) footprint.Record {
+	return ec.recordWith(c.Program, c.commits)
 }
 
-func (r *Reader) recordWith(program faults.Role, commits []footprint.Commit) footprint.Record {
-	calls := r.Recorder.CallsOf(program)
-	r.readDeliveries() // they are read last, so that no commit lacks its own
-	if r.isOfRoute() {
-		commits = append([]footprint.Commit{{Changes: r.Commits.Route.Route.OldRows}}, commits...)
+func (ec *effectCounter) recordWith(program faults.Role, commits []footprint.Commit) footprint.Record {
+	calls := ec.Recorder.CallsOf(program)
+	ec.deliveries.update() // they are read last, so that no commit lacks its own
+	if ec.isOfRoute() {
+		commits = append([]footprint.Commit{{Changes: ec.Commits.Route.Route.OldRows}}, commits...)
 	}
-	return footprint.Record{Deliveries: r.withOrderNames(r.deliveries.byProgram[program]), Commits: commits, Calls: calls, Faults: r.faultsOf(program), OrderTable: r.Commits.OrderTable, IsOldOrder: r.isNameOfOldOrder}
-}
-
-// faultsOf leaves out the faults on the other roles' processes.
-func (r *Reader) faultsOf(program faults.Role) (spans []footprint.Span) {
-	for _, f := range history.NewView(r.deliveries.faultEvents).Faults {
-		if f.Fired != nil && (f.Kind.Traits().ActsOn == faults.AServer || history.ProgramOf(f.On) == r.Recorder.Guests.ProcessOf(program)) {
-			spans = append(spans, footprint.Span{From: f.Fired.At, To: cmp.Or(f.Healed, f.Released, f.Fired).At})
-		}
-	}
-	return spans
-}
-
-// withOrderNames returns the deliveries with all that the ledgers know of their orders.
-func (r *Reader) withOrderNames(deliveries []footprint.Delivery) []footprint.Delivery {
-	rowIDByOrder, tokenByEventID := map[string]string{}, map[string]string{}
-	for id, order := range r.orderByRowID {
-		rowIDByOrder[order] = id
-	}
-	for _, m := range r.LastSnapshot.BrokerLog {
-		tokenByEventID[m.EventID] = r.OrderToken(m.Order)
-	}
-	list := slices.Clone(deliveries)
-	for i, d := range list {
-		order := r.OrderToken(d.OrderNames[0])
-		list[i].OrderNames = []string{order, d.OrderNames[0], manifest.UUID(order), manifest.Number(order), rowIDByOrder[order]}
-		if r.isOfRoute() {
-			list[i].RowKeys = r.Commits.Route.Attribution().KeysOf(order)
-		}
-		list[i].IsSuperseded = r.Operations.isSuperseded(tokenByEventID[d.ID])
-		list[i].MayHaveNoEffect = r.Operations.isOvertaken(tokenByEventID[d.ID])
-	}
-	return list
-}
-
-// isSuperseded reports whether another call on the order has committed after this one, or in a race with it.
-func (o *Operations) isSuperseded(token string) bool {
-	if o == nil {
-		return false
-	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	c := o.callByToken[token]
-	return c != nil && slices.ContainsFunc(o.callsByOrder[c.Order], func(other *operationCall) bool {
-		mayBeLater := other.creditedAt >= c.creditedAt || !c.MustCommit && !other.createsOrder()
-		return other != c && other.isCommitted && mayBeLater
-	})
+	return footprint.Record{Deliveries: ec.orders.withOrderNames(ec.deliveries.byProgram[program]), Commits: commits, Calls: calls, Faults: ec.deliveries.faultsOf(program), OrderTable: ec.Commits.OrderTable, IsOldOrder: ec.orders.isNameOfOldOrder}
 }
 
 // countFootprints returns the effects that the commit log shows.
-func (r *Reader) countFootprints(ctx context.Context) (effects []history.Effect, _ error) {
-	for _, c := range r.Footprints {
-		outcomes, err := r.outcomesOf(ctx, c)
+func (ec *effectCounter) countFootprints(ctx context.Context) (effects []history.Effect, _ error) {
+	for _, c := range ec.Footprints {
+		outcomes, err := ec.outcomesOf(ctx, c)
 		if err != nil {
 			return nil, err
 		}
 		for _, o := range outcomes {
-			if e := r.effectOf(c, o); e.Count > 0 || e.MissingCall != "" || e.Instead != "" {
+			if e := ec.effectOf(c, o); e.Count > 0 || e.MissingCall != "" || e.Instead != "" {
 				effects = append(effects, e)
 			}
 		}
@@ -188,22 +87,22 @@ func (r *Reader) countFootprints(ctx context.Context) (effects []history.Effect,
 	return effects, nil
 }
 
-func (r *Reader) effectOf(c *ConsumerFootprint, o footprint.Outcome) history.Effect {
+func (ec *effectCounter) effectOf(c *ConsumerFootprint, o footprint.Outcome) history.Effect {
 	e := history.Effect{EventID: o.EventID, Consumer: c.Name, Count: o.Times}
-	if r.isFinalReading() {
+	if ec.orders.isFinalReading() {
 		e.MissingCall, e.UnkeyedCall, e.Instead = firstCallAmong(o.Missing), firstCallAmong(o.Unkeyed), o.Instead
 		if len(o.Repeated) > 0 && len(c.Footprint.All()) > 1 {
 			e.Repeated = o.Repeated[0].String()
 		}
 	}
-	if len(o.Unattributed) > 0 && r.isFinalReading() {
-		r.Recorder.AddProblem(fmt.Sprintf("the traffic does not show whether %s or other code has committed %q: write state or applied in place of effects", c.Program, o.Unattributed[0]))
+	if len(o.Unattributed) > 0 && ec.orders.isFinalReading() {
+		ec.Recorder.AddProblem(fmt.Sprintf("the traffic does not show whether %s or other code has committed %q: write state or applied in place of effects", c.Program, o.Unattributed[0]))
 	}
 	switch {
 	case o.Times+len(o.Missing) == 0: // the rules would call the effect lost
 		e.Count = 1
-		r.reportDoubt(c, o)
-	case o.Times == 1 && o.Reverted != nil && r.isFinalReading():
+		ec.reportDoubt(c, o)
+	case o.Times == 1 && o.Reverted != nil && ec.orders.isFinalReading():
 		e.Count, e.Reverted = 2, o.Reverted.String()
 	}
 	return e
@@ -216,71 +115,69 @@ func firstCallAmong(effects []manifest.Effect) string {
 	return ""
 }
 
-func (r *Reader) reportDoubt(c *ConsumerFootprint, o footprint.Outcome) {
+func (ec *effectCounter) reportDoubt(c *ConsumerFootprint, o footprint.Outcome) {
 	switch {
-	case len(o.Doubtful) == 0 || !r.isFinalReading():
+	case len(o.Doubtful) == 0 || !ec.orders.isFinalReading():
 	case o.Instead != "":
-		r.Recorder.AddProblem(fmt.Sprintf("%s has committed %q, and nothing shows whether it has declined or given up: if that status is a right outcome, take the value out of %q", c.Program, o.Instead, o.Doubtful[0]))
+		ec.Recorder.AddProblem(fmt.Sprintf("%s has committed %q, and nothing shows whether it has declined or given up: if that status is a right outcome, take the value out of %q", c.Program, o.Instead, o.Doubtful[0]))
 	case o.Doubtful[0].Verb == manifest.CallOut:
-		r.Recorder.AddProblem(fmt.Sprintf("%s made %q less often than it got events, and the calls do not say which events they serve: send the event's id with each", c.Program, o.Doubtful[0]))
+		ec.Recorder.AddProblem(fmt.Sprintf("%s made %q less often than it got events, and the calls do not say which events they serve: send the event's id with each", c.Program, o.Doubtful[0]))
 	default:
-		r.Recorder.AddProblem(fmt.Sprintf("the commits of %s do not show whether %q has happened for each event of a batch: write state or applied in place of effects", c.Program, o.Doubtful[0]))
+		ec.Recorder.AddProblem(fmt.Sprintf("the commits of %s do not show whether %q has happened for each event of a batch: write state or applied in place of effects", c.Program, o.Doubtful[0]))
 	}
 }
 
-func (r *Reader) isFinalReading() bool { return r.finalEvents != nil }
-
-func (r *Reader) outcomesOf(ctx context.Context, c *ConsumerFootprint) ([]footprint.Outcome, error) {
-	r.readDeliveries()
-	standIns := r.standInsOf(c)
+func (ec *effectCounter) outcomesOf(ctx context.Context, c *ConsumerFootprint) ([]footprint.Outcome, error) {
+	ec.deliveries.update()
+	standIns := ec.standInsOf(c)
 	var deliveryCount, activity int
 	for _, program := range append(standIns, c.Program) {
-		deliveryCount += len(r.deliveries.byProgram[program])
-		activity += r.deliveries.activityByProgram[r.Recorder.Guests.ProcessOf(program)]
+		deliveryCount += len(ec.deliveries.byProgram[program])
+		activity += ec.deliveries.activityByProgram[ec.Recorder.Guests.ProcessOf(program)]
 	}
-	isRead, err := r.readCommitsIfDue(ctx, c, deliveryCount, activity)
+	isRead, err := ec.readCommitsIfDue(ctx, c, deliveryCount, activity)
 	switch {
 	case !isRead:
 		return c.outcomes, err
-	case r.Recorder.Guests.ProcessOf(c.Program) != c.Program:
-		c.outcomes = footprint.CountOfGuest(r.recordOf(c), c.Footprint)
-	case r.isFinalReading(): // before it, a rival's commit must not end the wait for the consumer's own
-		c.outcomes = footprint.CountAmongRivals(r.recordOf(c), c.Footprint)
+	case ec.Recorder.Guests.ProcessOf(c.Program) != c.Program:
+		c.outcomes = footprint.CountOfGuest(ec.recordOf(c), c.Footprint)
+	case ec.orders.isFinalReading(): // before it, a rival's commit must not end the wait for the consumer's own
+		c.outcomes = footprint.CountAmongRivals(ec.recordOf(c), c.Footprint)
 	default:
-		c.outcomes = footprint.Count(r.recordOf(c), c.Footprint)
+		c.outcomes = footprint.Count(ec.recordOf(c), c.Footprint)
 	}
 	if len(standIns) > 0 {
-		c.outcomes = footprint.CountWithStandIns(c.outcomes, r.recordOf(c), r.recordsOf(standIns, c), c.Footprint)
+		c.outcomes = footprint.CountWithStandIns(c.outcomes, ec.recordOf(c), ec.recordsOf(standIns, c), c.Footprint)
 	}
 	return c.outcomes, err
 }
 
 // readCommitsIfDue reads the log if the program may have committed something. Each reading counts all effects again,
 // and a relay may commit thousands of attempts during an outage.
-func (r *Reader) readCommitsIfDue(ctx context.Context, c *ConsumerFootprint, deliveryCount, activity int) (isRead bool, _ error) {
-	if err := r.Commits.Err(); err != nil {
+func (ec *effectCounter) readCommitsIfDue(ctx context.Context, c *ConsumerFootprint, deliveryCount, activity int) (isRead bool, _ error) {
+	if err := ec.Commits.Err(); err != nil {
 		return false, &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("%s.effects needs the database's log, but %v", c.Program, err), Mend: "write applied in its place, or leave out the server's URL"}
 	}
-	if !r.Commits.IsAvailable || deliveryCount == 0 { // the setup has no log
+	if !ec.Commits.IsAvailable || deliveryCount == 0 { // the setup has no log
 		return false, nil
 	}
-	activity += r.deliveries.faultCount
+	activity += ec.deliveries.faultCount
 	hasWorked, isAnyMissing := activity != c.activity, slices.ContainsFunc(c.outcomes, func(o footprint.Outcome) bool { return o.Times == 0 })
 	// A commit may show later than its traffic. That is rare, so only a reading for a decision has to look at once.
 	const lateCommitInterval = 250 * time.Millisecond
-	mayHaveLateCommit := isAnyMissing && (!r.isRefreshing || time.Since(c.readAt) > lateCommitInterval)
-	if c.activity = activity; !hasWorked && !mayHaveLateCommit && !r.isFinalReading() {
+	mayHaveLateCommit := isAnyMissing && (!ec.orders.isRoutineReading() || time.Since(c.readAt) > lateCommitInterval)
+	if c.activity = activity; !hasWorked && !mayHaveLateCommit && !ec.orders.isFinalReading() {
 		return false, nil
 	}
-	if c.readAt = time.Now(); r.isFinalReading() {
+	if c.readAt = time.Now(); ec.orders.isFinalReading() {
 		c.commits, c.positions = nil, nil // the replies have since shown who committed what
 		if err := c.DB.FlushCommits(ctx); err != nil {
 			return false, err
 		}
 	}
-	decoded, known, err := r.Commits.readFor(ctx, c)
+	decoded, known, err := ec.Commits.readFor(ctx, c)
 	if err == nil && (hasWorked || known < len(decoded)) {
-		r.findOwnCommits(c, decoded)
+		ec.findOwnCommits(c, decoded)
 	}
 	return true, err
 }
@@ -326,18 +223,18 @@ func (c *ConsumerFootprint) mayBeUnmatchedEffect(commit footprint.Commit) bool {
 }
 
 // findOwnCommits says which commits are the program's. The reply that shows this may come after a reading.
-func (r *Reader) findOwnCommits(c *ConsumerFootprint, decoded []database.Commit) {
+func (ec *effectCounter) findOwnCommits(c *ConsumerFootprint, decoded []database.Commit) {
 	switch {
 	case c.Program == handlersKey:
-		footprint.GiveToHandlers(c.commits, r.Commits.OrderTable)
+		footprint.GiveToHandlers(c.commits, ec.Commits.OrderTable)
 	case c.DB.Owner() != "":
-	case r.isFinalReading(), slices.ContainsFunc(c.commits, c.mayBeUnmatchedEffect):
-		view := history.NewView(r.Recorder.History())
+	case ec.orders.isFinalReading(), slices.ContainsFunc(c.commits, c.mayBeUnmatchedEffect):
+		view := history.NewView(ec.Recorder.History())
 		callersOf := view.AppCallers()
 		c.authors = nil
-		for i, tx := range r.Commits.MatchToExchanges(view, decoded) {
+		for i, tx := range ec.Commits.MatchToExchanges(view, decoded) {
 			var callers history.Callers
-			if r.isOfRoute() { // the effects of orders are learned without the app's commits
+			if ec.isOfRoute() { // the effects of orders are learned without the app's commits
 				callers = callersOf(tx.CommittedBy)
 			}
 			c.authors = append(c.authors, cmp.Or(callers.Only(), tx.CommittedBy.Program()))
@@ -346,7 +243,7 @@ func (r *Reader) findOwnCommits(c *ConsumerFootprint, decoded []database.Commit)
 			c.commits[i].IsOwn = tx.CommittedBy.Program() == c.Program || isCalled
 			hasRival := c.commits[i].IsOwn && len(tx.Rivals) > 0 || slices.Contains(tx.Rivals, c.Program)
 			c.commits[i].IsContested = hasRival || mayBeCalled && callers.Only() != c.Program
-			c.commits[i].IsOfHost = tx.CommittedBy.Process() == r.Recorder.Guests.ProcessOf(c.Program)
+			c.commits[i].IsOfHost = tx.CommittedBy.Process() == ec.Recorder.Guests.ProcessOf(c.Program)
 		}
 	}
 }

@@ -42,34 +42,32 @@ func newFootprintOfHandlers(c Config) *ConsumerFootprint {
 	return &ConsumerFootprint{Program: handlersKey, DB: c.DB, Footprint: f}
 }
 
-// countEffectsOfHandlers returns what an applied query would.
-func (r *Reader) countEffectsOfHandlers(ctx context.Context) (rows []effectCount, _ error) {
-	c := r.handlerFootprint
-	if c == nil {
-		return r.handlerLog.queryEffects(ctx)
-	}
-	r.readDeliveries()
-	if _, err := r.readCommitsIfDue(ctx, c, len(r.deliveries.calls), r.deliveries.activityByProgram[faults.App]+r.deliveries.activityByProgram[faults.Relay]); err != nil {
-		return nil, r.Notes.CollectErrorInDryRun(err)
+// countEffectsOfHandlers returns what an applied query would. The manifest must have handlers.effects.
+func (ec *effectCounter) countEffectsOfHandlers(ctx context.Context) (rows []effectCount, _ error) {
+	c := ec.ofHandlers
+	ec.deliveries.update()
+	if _, err := ec.readCommitsIfDue(ctx, c, len(ec.deliveries.calls), ec.deliveries.activityByProgram[faults.App]+ec.deliveries.activityByProgram[faults.Relay]); err != nil {
+		return nil, ec.Notes.CollectErrorInDryRun(err)
 	}
 	// An effect whose order has committed since the last reading would go to another order.
-	if err := r.readCommittedOrders(ctx); err != nil {
+	isCommitted, err := ec.orders.committedCalls(ctx)
+	if err != nil {
 		return nil, err
 	}
-	calls, callByID := r.callsAsDeliveries(), map[string]footprint.Event{}
+	calls, callByID := ec.callsAsDeliveries(isCommitted), map[string]footprint.Event{}
 	for _, call := range calls {
 		callByID[call.ID] = call.Event
 	}
 	commits := c.commits
-	if r.OldRows != nil {
-		commits = footprint.WithoutOldJobs(commits, r.Commits.OrderTable)
+	if ec.OldRows != nil {
+		commits = footprint.WithoutOldJobs(commits, ec.Commits.OrderTable)
 	}
-	if r.isOfRoute() {
-		commits = append([]footprint.Commit{{Changes: r.Commits.Route.Route.OldRows}}, commits...)
+	if ec.isOfRoute() {
+		commits = append([]footprint.Commit{{Changes: ec.Commits.Route.Route.OldRows}}, commits...)
 	}
-	c.outcomes = footprint.Count(footprint.Record{Deliveries: calls, Commits: commits, OrderTable: r.Commits.OrderTable, IsOldOrder: r.isNameOfOldOrder}, c.Footprint)
-	for _, name := range r.Handlers.Names {
-		effect, _ := manifest.ParseEffect(r.Handlers.Effects[name]) // the manifest has been checked
+	c.outcomes = footprint.Count(footprint.Record{Deliveries: calls, Commits: commits, OrderTable: ec.Commits.OrderTable, IsOldOrder: ec.orders.isNameOfOldOrder}, c.Footprint)
+	for _, name := range ec.Handlers.Names {
+		effect, _ := manifest.ParseEffect(ec.Handlers.Effects[name]) // the manifest has been checked
 		for _, o := range c.outcomes {
 			if call := callByID[o.EventID]; slices.Contains(c.Footprint[call.Type], effect) {
 				rows = append(rows, effectCount{call.OrderNames[0], name, o.TimesOf(effect)})
@@ -77,21 +75,17 @@ func (r *Reader) countEffectsOfHandlers(ctx context.Context) (rows []effectCount
 		}
 	}
 	for _, o := range c.outcomes {
-		r.reportDoubt(c, o)
+		ec.reportDoubt(c, o)
 	}
 	return rows, nil
 }
 
-func (r *Reader) callsAsDeliveries() []footprint.Delivery {
-	isCommitted := map[string]bool{}
-	for _, row := range r.LastSnapshot.CommittedRows {
-		isCommitted[row.Order] = true
-	}
-	r.readDeliveries()
-	calls := r.withOrderNames(r.deliveries.calls)
+func (ec *effectCounter) callsAsDeliveries(isCommitted map[string]bool) []footprint.Delivery {
+	ec.deliveries.update()
+	calls := ec.orders.withOrderNames(ec.deliveries.calls)
 	for i, call := range calls {
 		token := strings.TrimPrefix(call.ID, callPrefix)
-		calls[i].IsUncommitted, calls[i].IsSuperseded = !isCommitted[token], isCommitted[token] && r.Operations.isSuperseded(token)
+		calls[i].IsUncommitted, calls[i].IsSuperseded = !isCommitted[token], isCommitted[token] && ec.Operations.isSuperseded(token)
 	}
 	return calls
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
@@ -197,4 +198,40 @@ func (r *Reader) resolveTokensOfWire(w, recorded *properties.Wire) {
 	for i := range w.More {
 		w.More[i].Order = at.tokenOfEvent(w.More[i].Order, w.More[i].EventID, r.Recorder.EventType(recorded, i+1))
 	}
+}
+
+// withOrderNames returns the deliveries with all that the ledgers know of their orders.
+func (r *Reader) withOrderNames(deliveries []footprint.Delivery) []footprint.Delivery {
+	rowIDByOrder, tokenByEventID := map[string]string{}, map[string]string{}
+	for id, order := range r.orderByRowID {
+		rowIDByOrder[order] = id
+	}
+	for _, m := range r.LastSnapshot.BrokerLog {
+		tokenByEventID[m.EventID] = r.OrderToken(m.Order)
+	}
+	list := slices.Clone(deliveries)
+	for i, d := range list {
+		order := r.OrderToken(d.OrderNames[0])
+		list[i].OrderNames = []string{order, d.OrderNames[0], manifest.UUID(order), manifest.Number(order), rowIDByOrder[order]}
+		if r.isOfRoute() {
+			list[i].RowKeys = r.Commits.Route.Attribution().KeysOf(order)
+		}
+		list[i].IsSuperseded = r.Operations.isSuperseded(tokenByEventID[d.ID])
+		list[i].MayHaveNoEffect = r.Operations.isOvertaken(tokenByEventID[d.ID])
+	}
+	return list
+}
+
+// isSuperseded reports whether another call on the order has committed after this one, or in a race with it.
+func (o *Operations) isSuperseded(token string) bool {
+	if o == nil {
+		return false
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	c := o.callByToken[token]
+	return c != nil && slices.ContainsFunc(o.callsByOrder[c.Order], func(other *operationCall) bool {
+		mayBeLater := other.creditedAt >= c.creditedAt || !c.MustCommit && !other.createsOrder()
+		return other != c && other.isCommitted && mayBeLater
+	})
 }

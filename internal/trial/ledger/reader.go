@@ -6,21 +6,16 @@ package ledger
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"reflect"
 	"slices"
-	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/history/outlook"
-	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/notes"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
-	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/trial/uptime"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -83,16 +78,8 @@ type Reader struct {
 	givenUpCache       rowCache[string]
 	operationCache     rowCache[string]
 	handlerLog         handlerLog
-	handlerFootprint   *ConsumerFootprint // nil unless the manifest has handlers.effects
-	deliveries         deliveryLog
-	// ledgerChangeCountAtLastRead is the recorder's count of ledger changes when the ledgers were last read. lastReadAt
-	// is the time of that read.
-	ledgerChangeCountAtLastRead int
-	lastReadAt                  time.Time
-	// lastReadTook is how long that read took.
-	lastReadTook time.Duration
-	// lastChangeAt is when the recorder's count of ledger changes last increased.
-	lastChangeAt time.Time
+	effects            *effectCounter
+	pace               pace
 	// isRefreshing is true during a reading by [Reader.Refresh], on which no probe rests.
 	isRefreshing bool
 	// brokerAbsenceCount is how often the broker had been away when its log was last read.
@@ -106,56 +93,12 @@ type Reader struct {
 // NewReader returns a reader that has read nothing yet.
 func NewReader(c Config) *Reader {
 	orders := newOrderIndex(c.OrderFinder)
-	return &Reader{
-		Config: c, destination: faults.Broker, orders: orders, deliveries: newDeliveryLog(), handlerFootprint: newFootprintOfHandlers(c),
+	r := &Reader{
+		Config: c, destination: faults.Broker, orders: orders, pace: pace{recorder: c.Recorder},
 		handlerLog: handlerLog{config: c, orders: orders}, orderByRowID: orderByRowID{}, lastRecordedByName: map[string]properties.Ledger{},
 	}
-}
-
-// Refresh reads the ledgers again if the proxies saw something that may have changed a ledger. It also reads them
-// if the last result is old, because not every change goes through a proxy. While nothing happens, Refresh reads
-// less and less often. This saves load when many trials wait for a lease to expire at the same time. It reads
-// large ledgers only when the traffic pauses.
-func (r *Reader) Refresh(ctx context.Context) error {
-	const minAge, maxAge = 50 * time.Millisecond, 500 * time.Millisecond
-	if r.AreLedgersLarge() && r.Recorder.LedgerChangeCount() != r.ledgerChangeCountAtLastRead {
-		if err := r.DelayNextRead(ctx); err != nil {
-			return err
-		}
-	}
-	changes := r.Recorder.LedgerChangeCount()
-	if changes != r.ledgerChangeCountAtLastRead {
-		r.lastChangeAt = time.Now()
-	} else if time.Since(r.lastReadAt) < min(max(minAge, time.Since(r.lastChangeAt)/4), maxAge) {
-		return nil
-	}
-	if err := r.restAfterLargeRead(ctx); err != nil {
-		return err
-	}
-	begin := time.Now()
-	r.isRefreshing = true
-	defer func() { r.isRefreshing = false }()
-	if err := r.ReadNow(ctx); err != nil {
-		return err
-	}
-	r.ledgerChangeCountAtLastRead, r.lastReadAt, r.lastReadTook = changes, time.Now(), time.Since(begin)
-	return nil
-}
-
-// restAfterLargeRead keeps the reads of large ledgers to a small share of the time. Otherwise a relay that pauses after
-// each event would cause a read of all rows for each event.
-func (r *Reader) restAfterLargeRead(ctx context.Context) error {
-	const restFactor, maxRest = 10, 500 * time.Millisecond
-	if !r.AreLedgersLarge() {
-		return nil
-	}
-	return wait.Sleep(ctx, min(restFactor*r.lastReadTook, maxRest)-time.Since(r.lastReadAt))
-}
-
-// AreLedgersLarge reports whether so many orders have committed that reading the ledgers costs more than an order does.
-func (r *Reader) AreLedgersLarge() bool {
-	const manyOrders = 200
-	return len(r.LastSnapshot.CommittedRows) > manyOrders
+	r.effects = &effectCounter{Config: &r.Config, orders: r, deliveries: newDeliveryLog(c.Recorder), ofHandlers: newFootprintOfHandlers(c)}
+	return r
 }
 
 // ReadNow reads the ledgers even if the proxies saw no change, and records the ledgers that have new content. It
@@ -178,28 +121,6 @@ func (r *Reader) ReadFinal(ctx context.Context) error {
 	r.LastSnapshot.forgetBrokerLog()
 	r.finalEvents = []storedEvent{}
 	return r.readAndRecord(ctx, true)
-}
-
-// DelayNextRead delays the next read of the ledgers, to reduce the load. The method waits for a pause in the traffic,
-// because a read cannot find the outbox drained while an event is in flight. The delay is longer if nothing has
-// happened for a long time.
-func (r *Reader) DelayNextRead(ctx context.Context) error {
-	gap, maxWait := 4*time.Millisecond, 40*time.Millisecond
-	seen := r.Recorder.LedgerChangeCount()
-	if seen == r.ledgerChangeCountAtLastRead {
-		return wait.Sleep(ctx, min(time.Since(r.lastChangeAt)/8, maxWait))
-	}
-	if r.AreLedgersLarge() { // otherwise the reads would take more of the machine than the target gets
-		rows := time.Duration(len(r.LastSnapshot.CommittedRows))
-		gap, maxWait = gap+rows*2*time.Microsecond, min(maxWait+rows*100*time.Microsecond, 500*time.Millisecond)
-	}
-	for begin := time.Now(); time.Since(begin) < maxWait; {
-		if err := wait.Sleep(ctx, gap); err != nil || r.Recorder.LedgerChangeCount() == seen {
-			return err
-		}
-		seen = r.Recorder.LedgerChangeCount()
-	}
-	return nil
 }
 
 // readAndRecord reads the ledgers. If final is true, it records every ledger. Otherwise it records only the
@@ -252,6 +173,19 @@ func (r *Reader) readAllLedgers(ctx context.Context) error {
 	return err
 }
 
+func (r *Reader) isFinalReading() bool { return r.finalEvents != nil }
+
+func (r *Reader) isRoutineReading() bool { return r.isRefreshing }
+
+func (r *Reader) committedCalls(ctx context.Context) (map[string]bool, error) {
+	err := r.readCommittedOrders(ctx)
+	isCommitted := map[string]bool{}
+	for _, row := range r.LastSnapshot.CommittedRows {
+		isCommitted[row.Order] = true
+	}
+	return isCommitted, err
+}
+
 func (r *Reader) readCommittedOrders(ctx context.Context) error {
 	rows, err := r.CommittedRows(ctx)
 	if err != nil {
@@ -280,61 +214,6 @@ func (r *Reader) CommittedRows(ctx context.Context) (Rows, error) {
 	return r.addOperationRows(ctx, rows)
 }
 
-func (r *Reader) readBrokerLog(ctx context.Context) error {
-	if r.Handlers != nil {
-		effects, err := r.countEffectsOfHandlers(ctx)
-		if err == nil {
-			r.LastSnapshot.BrokerLog, err = r.handlerLog.entriesOf(effects)
-		}
-		return err
-	}
-	l := &r.LastSnapshot
-	log, err := r.Stream.Log(ctx, max(l.lastBrokerLogPosition, r.logStart)+1)
-	if err != nil {
-		return fmt.Errorf("read the %s's log: %w", r.Noun, err)
-	}
-	l.lastBrokerLogPosition, l.HasOpenBrokerTransaction = log.LastSequence, log.IsIncomplete
-	l.messagesLostByBroker += len(log.MissingSequences)
-	for _, m := range r.withoutCalls(log.Messages) {
-		decoded := r.decode(m)
-		if r.isFromSetup(decoded) {
-			r.ignoreEffectsOf(decoded)
-			continue
-		}
-		m.Data = decoded.Body
-		r.Notes.AddStoredMessage(m)
-		events := r.eventsIn(m, decoded)
-		l.overlooked = append(l.overlooked, r.overlookedIn(m, decoded)...)
-		if len(events) == 0 {
-			l.nonEventMessageCount++
-			r.noteExcludedType(decoded)
-		} else if len(events) == 1 && events[0].Unread == "" {
-			events[0].Content, events[0].ContentWithoutID = contentHash(m), contentHashWithoutID(m, events[0].EventID)
-		}
-		for _, e := range events {
-			if r.finalEvents != nil && e.Order != "" {
-				r.finalEvents = append(r.finalEvents, storedEvent{Message: e, body: m.Data, encodedBody: decoded.EncodedBody, header: m.Header})
-			}
-		}
-		if l.BrokerLog = append(l.BrokerLog, events...); len(l.BrokerLog) > maxRows {
-			return &target.TargetError{Stage: target.StageLog, What: fmt.Sprintf("%s more than %d events of one trial", r.Noun.LogHolds(), maxRows)}
-		}
-	}
-	for _, m := range log.Unroutable {
-		if decoded := r.decode(m); !r.isFromSetup(decoded) {
-			l.unroutableEvents = append(l.unroutableEvents, r.eventsIn(m, decoded)...)
-		}
-	}
-	return nil
-}
-
-func (r *Reader) eventsIn(m broker.Message, decoded manifest.Message) (events []properties.Message) {
-	for part, e := range r.EventReader.Events(decoded) {
-		events = append(events, r.toLogEntry(m, part, e))
-	}
-	return events
-}
-
 func (r *Reader) readState(ctx context.Context) (err error) {
 	r.LastSnapshot.State, err = r.State.Read(ctx)
 	if r.isFinalReading() && r.OldRows != nil && r.OldRows.HasOrders {
@@ -347,37 +226,8 @@ func (r *Reader) readAppliedEffects(ctx context.Context) error {
 	if len(r.Applied)+len(r.Footprints) == 0 {
 		return nil
 	}
-	effects, err := r.queryEffects(ctx)
-	logged, logErr := r.countFootprints(ctx)
+	effects, err := r.effects.queryEffects(ctx)
+	logged, logErr := r.effects.countFootprints(ctx)
 	r.LastSnapshot.AppliedEffects = append(r.setup.withoutEffects(effects, r.LastSnapshot.BrokerLog), logged...)
 	return r.Notes.CollectErrorInDryRun(cmp.Or(err, logErr))
-}
-
-func (r *Reader) readBacklog(ctx context.Context) error {
-	l, deliveries := &r.LastSnapshot, r.Recorder.Deliveries
-	if stream, ok := r.Stream.(broker.RetryTopicObserver); ok {
-		stream.ObserveRetryTopics(deliveries.TopicsPublishedByConsumers())
-	}
-	consumers, err := r.Stream.Consumers(ctx)
-	if err != nil {
-		return fmt.Errorf("read what the %s still holds: %w", r.Noun, err)
-	}
-	l.Backlog, l.RedeliveredMessageCount, l.LongestDeliveryDelay = nil, 0, max(l.LongestDeliveryDelay, deliveries.LongestRetryDelay())
-	for _, c := range consumers {
-		if r.isOfRoute() && c.Name == r.BuiltinConsumerQueue { // nobody reads it
-			continue
-		}
-		skipped := int64(deliveries.CountSkippedMessages(c))
-		b := properties.Backlog{Consumer: c.Name, Pending: int64(c.Pending) - skipped, Unacked: int64(c.AckPending), PassedOver: skipped}
-		b.Abandoned = deliveries.IsConsumerAbandoned(c, consumers) || r.setup.hasAbandoned(c, consumers)
-		b.Untimed = b.Holds() && c.IsUntimed && c.Name != r.BuiltinConsumerQueue
-		l.Backlog = append(l.Backlog, b)
-		if !b.Abandoned {
-			l.RedeliveredMessageCount += c.Redelivered
-		}
-		l.LongestDeliveryDelay, l.LongestRedeliveryBackoff = max(l.LongestDeliveryDelay, c.MaxRetryDelay), max(l.LongestRedeliveryBackoff, c.RedeliveryAckWait)
-	}
-	l.LongestAckTimeout = max(broker.LongestAckWait(consumers), min(l.LongestRedeliveryBackoff, outlook.LongestRealWait))
-	r.Notes.AddAckWait(l.LongestAckTimeout)
-	return nil
 }

@@ -155,7 +155,7 @@ func (c *CommitLog) attributeRowsOfRoute(ctx context.Context, decoded []database
 	return err
 }
 
-func (r *Reader) isOfRoute() bool { return r.Commits != nil && r.Commits.Route != nil }
+func (c *Config) isOfRoute() bool { return c.Commits != nil && c.Commits.Route != nil }
 
 // routeSource is the [source] of a route.
 type routeSource struct{ *Reader }

@@ -44,7 +44,7 @@ func (r *Reader) IgnoreEarlierRows(ctx context.Context, isAfterSetup bool) {
 		}
 	}
 	r.handlerLog.ignoreEffectsOfSetup(ctx, slices.Collect(maps.Keys(s.rowCounts[r.CommittedQuery])))
-	effects, _ := r.queryEffects(ctx)
+	effects, _ := r.effects.queryEffects(ctx)
 	for _, e := range effects {
 		s.eventIDs[e.EventID] = true
 		s.effectCounts[properties.Effect{EventID: e.EventID, Consumer: e.Consumer}] += e.Count

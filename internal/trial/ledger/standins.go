@@ -10,24 +10,24 @@ import (
 )
 
 // standInsOf returns the programs that have got an event which the route's lesson gave to the consumer, and not to them.
-func (r *Reader) standInsOf(c *ConsumerFootprint) []faults.Role {
-	if !r.isOfRoute() {
+func (ec *effectCounter) standInsOf(c *ConsumerFootprint) []faults.Role {
+	if !ec.isOfRoute() {
 		return nil
 	}
 	isOwed := func(d footprint.Delivery) bool { return len(c.Footprint.Of(d.Type)) > 0 }
-	return lists.Keep(slices.Sorted(maps.Keys(r.deliveries.byProgram)), func(program faults.Role) bool {
-		return r.Commits.Route.Route.MayStandIn(program, c.Program) && slices.ContainsFunc(r.deliveries.byProgram[program], isOwed)
+	return lists.Keep(slices.Sorted(maps.Keys(ec.deliveries.byProgram)), func(program faults.Role) bool {
+		return ec.Commits.Route.Route.MayStandIn(program, c.Program) && slices.ContainsFunc(ec.deliveries.byProgram[program], isOwed)
 	})
 }
 
 // recordsOf returns what other programs have got, and what they have committed in the consumer's database.
-func (r *Reader) recordsOf(programs []faults.Role, c *ConsumerFootprint) (records []footprint.Record) {
+func (ec *effectCounter) recordsOf(programs []faults.Role, c *ConsumerFootprint) (records []footprint.Record) {
 	for _, program := range programs {
 		commits := slices.Clone(c.commits)
 		for i := range commits {
 			commits[i].IsOwn = i < len(c.authors) && c.authors[i] == program
 		}
-		records = append(records, r.recordWith(program, commits))
+		records = append(records, ec.recordWith(program, commits))
 	}
 	return records
 }
