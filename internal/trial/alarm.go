@@ -34,7 +34,7 @@ func (t *trial) createAlarmWatcher() {
 	isFirstProbe := true
 	t.drain.Probe = func(ctx context.Context, o outlook.Outlook) error {
 		// The first reading comes before any time has moved, and the second after all of it has.
-		if o.Probe.Role == t.launcher.PublisherRole() && (isFirstProbe || o.Probe.Kind == history.ProbeOrder) {
+		if o.Probe.Role == target.PublisherRole(t.launcher.Target) && (isFirstProbe || o.Probe.Kind == history.ProbeOrder) {
 			isFirstProbe = false
 			t.alarm.ReadForMissingEvent(ctx)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
 // appliedQueries returns the queries for the consumers' effects, each with the database that it reads.
@@ -21,7 +22,7 @@ func (t *trial) appliedQueries() (list []*ledger.AppliedQuery) {
 	}
 	for _, c := range manifest.ConsumersOf(t.launcher.Target.Manifest) {
 		if c.Applied != "" {
-			others := slices.DeleteFunc(t.launcher.Consumers(), func(name string) bool { return slices.Contains(c.Names, name) })
+			others := slices.DeleteFunc(target.JudgedConsumers(t.launcher.Target), func(name string) bool { return slices.Contains(c.Names, name) })
 			list = append(list, &ledger.AppliedQuery{SQL: c.Applied, DB: database.Of(t.db, c.Key), Program: faults.Role(c.Key), NamesOfOthers: others})
 		}
 	}
@@ -60,13 +61,13 @@ func (t *trial) stateQueries() (list []ledger.StateQueries) {
 // writeRolesToHeader says who takes part in the trial. All consumer programs count as one role there.
 func (t *trial) writeRolesToHeader(head *history.Trial) {
 	l := t.launcher
-	for _, role := range l.TestedRoles() {
+	for _, role := range target.TestedRoles(l.Target) {
 		head.Roles = slices.Compact(append(head.Roles, string(faults.Role(role).Base())))
 	}
 	if head.Guests = t.recorder.Guests; len(head.Guests) > 0 {
 		head.Roles = slices.Compact(append(head.Roles, string(faults.Consumer)))
 	}
-	for _, role := range l.PooledRoles(t.scenario) {
+	for _, role := range target.PooledRoles(l.Target, t.scenario) {
 		head.Pooled = slices.Compact(append(head.Pooled, role.Base()))
 	}
 	head.EventsByConsumer = manifest.EventsByConsumer(l.Target.Manifest)
@@ -81,7 +82,7 @@ func (t *trial) writeRolesToHeader(head *history.Trial) {
 		}
 	}
 	if len(t.ledgers.State) > 0 && l.Target.Handlers != nil {
-		head.StateKeeper = l.PublisherRole()
+		head.StateKeeper = target.PublisherRole(l.Target)
 	} else if len(t.ledgers.State) > 0 {
 		head.StateKeeper = faults.Consumer
 	}
@@ -109,7 +110,7 @@ func (j *Job) createSchemasByConsumers(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() {
-		err = errors.Join(err, t.dropResources(context.WithoutCancel(ctx)), t.instances.Release(), j.launcher.RemoveDataFolder())
+		err = errors.Join(err, t.dropResources(context.WithoutCancel(ctx)), t.instances.Release(), j.launcher.Files.RemoveDataFolder())
 	}()
 	if err := t.createResources(ctx); err != nil {
 		return err

@@ -60,7 +60,7 @@ func (t *trial) rememberStartups(ctx context.Context, pace scenario.Pace) error 
 
 // hasStoredNothing is false for a container of the engine, whose files no state has.
 func (t *trial) hasStoredNothing(ctx context.Context, now *State) bool {
-	if t.launcher.UsesEngine() || !now.keys.IsEmpty() || !now.files.IsEmpty() {
+	if target.UsesEngine(t.launcher.Target) || !now.keys.IsEmpty() || !now.files.IsEmpty() {
 		return false
 	}
 	commits, err := t.commitLog.Read(ctx)

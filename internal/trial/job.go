@@ -251,14 +251,14 @@ func (j *Job) runInSystem(ctx context.Context, t *trial, out *Outcome) error {
 	out.Observations, out.IsVerdictImpossible = t.notes.Observations(), t.drain.IsVerdictImpossible
 	out.WasEventPassedOver, out.HasSeemedLost, out.NeedsRealClock = t.drain.WasEventPassedOver, t.drain.HasSeemedLost, t.skipper.IsSpoiled()
 	out.Observations.Refused, out.Observations.RefusedTLSByRole = t.instances.DescribeRefused(), t.instances.RefusedTLSByRole()
-	out.Observations.RefusedOfPublisher = t.instances.RefusedAddrsOf(j.launcher.PublisherRole())
+	out.Observations.RefusedOfPublisher = t.instances.RefusedAddrsOf(target.PublisherRole(j.launcher.Target))
 	out.Observations.MergedDatabases = t.instances.MergedDatabases(j.launcher.Target.Manifest)
 	return err
 }
 
 // createResources creates the trial's data folder, database and stream.
 func (t *trial) createResources(ctx context.Context) (err error) {
-	if err := t.launcher.CreateDataFolder(); err != nil {
+	if err := t.launcher.Files.CreateDataFolder(); err != nil {
 		return err
 	}
 	servers := t.launcher.Stack
@@ -266,10 +266,10 @@ func (t *trial) createResources(ctx context.Context) (err error) {
 		return fmt.Errorf("make the trial's database: %w", err)
 	}
 	t.commitLog.DB = t.db
-	if err := t.launcher.CreateSchemaSlots(ctx, t.db); err != nil {
+	if err := t.launcher.SchemaSlots.CreateIn(ctx, t.db); err != nil {
 		return err
 	}
-	stream, err := servers.Broker.NewStream(ctx, t.launcher.BrokerLayout())
+	stream, err := servers.Broker.NewStream(ctx, target.BrokerLayout(t.launcher.Target))
 	if err != nil {
 		return fmt.Errorf("make the trial's stream: %w", err)
 	}

@@ -48,7 +48,7 @@ func (l *Live) play(ctx context.Context, t *trial) error {
 	if !t.commitLog.IsAvailable {
 		return fmt.Errorf("outboxtest watches a service through the log of its database, but %w: change that, or leave out the server's URL", t.commitLog.Err())
 	}
-	l.trial, l.DB, l.Instances, l.Publisher = t, t.db, t.instances, t.launcher.PublisherRole()
+	l.trial, l.DB, l.Instances, l.Publisher = t, t.db, t.instances, target.PublisherRole(t.launcher.Target)
 	t.scheduler.Suspend()
 	l.OnExit(func(*target.Instance) bool { return false })
 	return l.use(ctx, l)

@@ -57,7 +57,7 @@ func (t *trial) createComponentsWithoutServers(j *Job) (err error) {
 	t.orderFinder = manifest.NewOrderFinder(slices.Concat(placed, aborted, spare))
 	t.recorder = recorder.New(j.eventReader, t.orderFinder, time.Now)
 	t.recorder.Guests = guestsOf(l.Target.Manifest)
-	t.commitLog = &ledger.CommitLog{OrderTable: ledger.OrderTable(l.Target.Committed, l.Stack.Database.Descriptor().Kind), Consumers: l.Consumers(), Recorder: t.recorder}
+	t.commitLog = &ledger.CommitLog{OrderTable: ledger.OrderTable(l.Target.Committed, l.Stack.Database.Descriptor().Kind), Consumers: target.JudgedConsumers(l.Target), Recorder: t.recorder}
 	t.commitLog.Operations = ledger.NewOperations(l.Target.Manifest, t.scenario.Operations(), t.options.Learned)
 	if l.Target.App.NamesOrders() {
 		t.commitLog.Names = ledger.NewRowNames(l.Target.Committed, t.limits.HasFaults)
@@ -142,9 +142,9 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.connections = &connections.Monitor{DB: t.db, Broker: l.Stack.Broker, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime, Log: l.Log}
 	t.ledgers = ledger.NewReader(ledger.Config{
 		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, Applied: t.appliedQueries(), Footprints: t.footprints(), PendingQuery: l.Target.Pending,
-		Consumers: l.Consumers(), EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
+		Consumers: target.JudgedConsumers(l.Target), EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
 		Names: t.commitLog.Names, Operations: t.commitLog.Operations, Commits: t.commitLog, GivesUpQuery: l.Target.Limits.GivesUp,
-		DeadLetterQueues: l.Target.Limits.DeadLetterQueues(), BuiltinConsumerQueue: l.BrokerLayout().BuiltinConsumerQueue,
+		DeadLetterQueues: l.Target.Limits.DeadLetterQueues(), BuiltinConsumerQueue: target.BrokerLayout(l.Target).BuiltinConsumerQueue,
 		OldRows: t.used.rows, StuckCount: t.used.stuckCount,
 		State: ledger.NewStateReader(t.stateQueries()), Handlers: l.Target.Handlers, Noun: l.Stack.Broker.Descriptor().Noun,
 	})
@@ -162,7 +162,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	}
 	t.nemesis = nemesis.New(nemesis.Config{
 		FailOver: t.cluster.FailOver, PassTime: t.passTime, Skipper: t.skipper,
-		Limits: t.limits, TotalWorkloadPause: t.scenario.Pause(), TargetExitsOnError: l.Target.Limits.ExitsOnError || holdsTransactionLong(t.scenario), PublisherRole: l.PublisherRole(),
+		Limits: t.limits, TotalWorkloadPause: t.scenario.Pause(), TargetExitsOnError: l.Target.Limits.ExitsOnError || holdsTransactionLong(t.scenario), PublisherRole: target.PublisherRole(l.Target),
 		Board: t.proxyBoard, Instances: g, Health: t.health, Recorder: t.recorder, BackendMonitor: t.connections, WorkloadProgress: progress,
 		Stack: l.Stack, DB: t.db, Stream: t.stream,
 	})
@@ -170,7 +170,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		t.nemesis.CopyState = t.copyState
 	}
 	t.drain = drain.New(drain.Config{
-		Limits: t.limits, PublisherRole: l.PublisherRole(), Probe: t.prober.Probe, ReadLeases: t.prober.Leases.Read, OnWait: t.options.OnWait, OnWork: t.options.OnWork,
+		Limits: t.limits, PublisherRole: target.PublisherRole(l.Target), Probe: t.prober.Probe, ReadLeases: t.prober.Leases.Read, OnWait: t.options.OnWait, OnWork: t.options.OnWork,
 		ShouldSkipWaitBetweenSteps: progress.ShouldSkipNextWait, Board: t.proxyBoard, Stream: t.stream, Instances: g, Health: t.health, Recorder: t.recorder,
 		Ledgers: t.ledgers, Connections: t.connections, Skipper: t.skipper, Log: l.Log,
 		ShortensWaitsAt: func(o outlook.Outlook) bool { return t.options.ShortensWaitsAt(o, t.isInStandingSystem) },
@@ -192,7 +192,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		t.drain.CannotBeJudged = func(events []properties.Event, _ bool) bool { return isEnough(events) }
 	}
 	t.workload = workload.New(workload.Config{
-		AwaitAppRecovery: t.cluster.AwaitAppRecovery, AwaitWorkOfRequest: t.sender.restAndCount, Operations: l.Target.Operations, PublisherRole: l.PublisherRole(),
+		AwaitAppRecovery: t.cluster.AwaitAppRecovery, AwaitWorkOfRequest: t.sender.restAndCount, Operations: l.Target.Operations, PublisherRole: target.PublisherRole(l.Target),
 		Scenario: t.scenario, Limits: t.limits, WaitForFirstPoll: t.waitsForFirstPoll(),
 		PendingQuery: l.Target.Pending, CommitStyle: j.commitStyle, UsualCommitStyle: j.usualStyle, Progress: progress, Drain: t.drain, OnWork: t.options.OnWork, DB: t.db, Board: t.proxyBoard,
 		Instances: g, Health: t.health, Recorder: t.recorder, Ledgers: t.ledgers, Commits: t.commitLog, Connections: t.connections,

@@ -55,7 +55,7 @@ func (j *Job) whyPoolerNotApplicable(s scenario.Scenario) string {
 	if len(s.Pooler) == 0 {
 		return ""
 	}
-	roles := slices.DeleteFunc(j.launcher.PooledRoles(s), func(role faults.Role) bool { return !j.launcher.IsPooledBy(s, role) })
+	roles := slices.DeleteFunc(target.PooledRoles(j.launcher.Target, s), func(role faults.Role) bool { return !target.IsPooledBy(j.launcher.Target, s, role) })
 	if len(roles) == 0 {
 		return fmt.Sprintf("the target has no %s to put behind a pooler", s.Pooler[0])
 	}

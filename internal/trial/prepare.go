@@ -210,7 +210,7 @@ func (t *trial) awaitSetupDrained(ctx context.Context) error {
 	if err != nil || step == outlook.Finish || t.dryRun != nil {
 		return err
 	}
-	return t.instances.WithRole(t.launcher.PublisherRole())[0].NewError(target.StageSetup,
+	return t.instances.WithRole(target.PublisherRole(t.launcher.Target))[0].NewError(target.StageSetup,
 		fmt.Sprintf("does not publish the events of the setup: the pending query still returns %d", *t.ledgers.LastSnapshot.PendingCount),
 		"run outboxtest doctor to check the relay, or make the pending query count only the rows that the relay publishes")
 }

@@ -27,7 +27,7 @@ func (s *system) rewind(ctx context.Context, l *target.Launcher, next *trial, st
 		return err
 	}
 	mustStartAnew := func(id faults.Instance) bool {
-		readsLog := len(slots) > 0 && id.Is(l.PublisherRole()) // it would take the restored rows for new ones
+		readsLog := len(slots) > 0 && id.Is(target.PublisherRole(l.Target)) // it would take the restored rows for new ones
 		return readsLog || s.mustStartAnew(next, id)
 	}
 	if err := t.instances.UseOnly(target.InstanceCountByRole(l.Target, next.scenario), mustStartAnew); err != nil {
@@ -47,7 +47,7 @@ func (s *system) rewind(ctx context.Context, l *target.Launcher, next *trial, st
 			return err
 		}
 	}
-	if err := errors.Join(s.launcher.RestoreFiles(state.files), s.launcher.RestoreKeys(ctx, t.instances, state.keys)); err != nil {
+	if err := errors.Join(s.launcher.Files.Restore(state.files), s.launcher.RestoreKeys(ctx, t.instances, state.keys)); err != nil {
 		return err
 	}
 	s.stateSaver.last = *state

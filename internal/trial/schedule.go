@@ -16,7 +16,7 @@ const livePeriod = 2 * time.Second
 
 // describeSchedule returns nil for a relay that runs by itself.
 func (t *trial) describeSchedule() *history.Schedule {
-	m, publisher := t.launcher.Target, t.launcher.PublisherRole()
+	m, publisher := t.launcher.Target, target.PublisherRole(t.launcher.Target)
 	if m.Relay.Every == 0 {
 		return nil
 	}
@@ -43,7 +43,7 @@ func (t *trial) startScheduler(ctx context.Context) (stop func()) {
 	hasRivals := len(s.Instances) > 1 // a run may fail because the other one has the lock
 	ctx, stop = context.WithCancel(ctx)
 	t.scheduler.Start(ctx, scheduler.Config{
-		Request: t.launcher.Target.Relay.Request, Instances: t.instances.WithRole(t.launcher.PublisherRole())[:len(s.Instances)],
+		Request: t.launcher.Target.Relay.Request, Instances: t.instances.WithRole(target.PublisherRole(t.launcher.Target))[:len(s.Instances)],
 		MayRunFail: t.limits.HasFaults || t.nemesis.TargetExitsOnError || hasRivals,
 		IsBusy:     func() bool { return !hasRivals && t.isDelayingPublish() },
 		Health:     t.health, Recorder: t.recorder,

@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
 // maxSlowPublishes keeps a delivery in flight for longer than a poll interval of five seconds.
@@ -27,7 +28,7 @@ func (t *trial) slowDownPublishes(ctx context.Context, s scenario.Segment) (stop
 // context ends.
 func (t *trial) delayPublishes(ctx context.Context, count int, delay time.Duration) {
 	for ; count > 0 && ctx.Err() == nil; count-- {
-		publisher := t.launcher.PublisherRole()
+		publisher := target.PublisherRole(t.launcher.Target)
 		hold := t.proxyBoard.HoldPublishes(publisher, t.recorder.Guests.In(string(publisher)).Calls...)
 		t.publishHeld.Store(new(hold.Held()))
 		select {

@@ -67,7 +67,7 @@ func (t *trial) saveState(ctx context.Context) (_ *State, err error) {
 	if s.keys, err = t.launcher.SaveKeys(ctx, t.instances, saver.last.keys); err != nil {
 		return nil, err
 	}
-	if s.files, err = t.launcher.SaveFiles(saver.last.files); err != nil {
+	if s.files, err = t.launcher.Files.Save(); err != nil {
 		return nil, err
 	}
 	s.addresses = t.launcher.SaveAddresses(t.instances)
@@ -145,7 +145,7 @@ func (t *trial) restoreState(ctx context.Context) error {
 	}
 	t.instances.UseSetupValues(s.setupValues)
 	t.system.stateSaver.last = *s
-	return errors.Join(t.restoreSlots(ctx, s.slots), t.launcher.RestoreFiles(s.files), t.launcher.RestoreKeys(ctx, t.instances, s.keys))
+	return errors.Join(t.restoreSlots(ctx, s.slots), t.launcher.Files.Restore(s.files), t.launcher.RestoreKeys(ctx, t.instances, s.keys))
 }
 
 // copyState returns a new database with the rows of the trial's state. The caller must drop it unless it is nil, also after an error.

@@ -115,7 +115,7 @@ func (s *system) end() (err error) {
 		err = errors.Join(err, s.untouchedDB.Drop(ctx))
 	}
 	if t.instances != nil {
-		err = errors.Join(err, t.dropResources(ctx), t.instances.Release(), s.launcher.RemoveDataFolder())
+		err = errors.Join(err, t.dropResources(ctx), t.instances.Release(), s.launcher.Files.RemoveDataFolder())
 	}
 	if s.isOnClock {
 		err, s.launcher.Clock = errors.Join(err, s.launcher.Stack.Clock.Reset()), nil

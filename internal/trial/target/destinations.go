@@ -10,7 +10,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
-	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/payload"
@@ -30,12 +29,13 @@ type Destination struct {
 
 	getsEvents bool
 	usualAddr  string
-	// alone is a launcher for which this destination is the broker. It provides the layout and the codec, and starts nothing.
-	alone *Launcher
+	// target has this destination as its broker.
+	target  targets.Target
+	running broker.Broker
 }
 
 // Kind returns the kind of the destination.
-func (d *Destination) Kind() brokers.Kind { return d.alone.Stack.Broker.Descriptor().Kind }
+func (d *Destination) Kind() brokers.Kind { return d.running.Descriptor().Kind }
 
 // startDestinations sets the field Destinations.
 func (l *Launcher) startDestinations(ctx context.Context) error {
@@ -58,7 +58,7 @@ func (l *Launcher) startDestination(ctx context.Context, t targets.Target, name 
 	}
 	running, err := l.Stack.UseDestination(ctx, name, brokers.Kind(alone.Broker.Kind))
 	return &Destination{
-		Server: faults.DestinationNamed(name), EventReader: reader, alone: &Launcher{Target: alone, Stack: &stack.Stack{Broker: running}},
+		Server: faults.DestinationNamed(name), EventReader: reader, target: alone, running: running,
 		Callers: manifest.CallersOf(t.Manifest, name), getsEvents: manifest.GetsEvents(t.Manifest, name), usualAddr: t.Destinations[name].Address,
 	}, err
 }
@@ -91,7 +91,7 @@ func (l *Launcher) LeadsToStub(link faults.Link) bool {
 // CreateDestinationStreams gives each further destination a new stream. The caller must drop them, even after an error.
 func (l *Launcher) CreateDestinationStreams(ctx context.Context) error {
 	for _, d := range l.Destinations {
-		stream, err := d.alone.Stack.Broker.NewStream(ctx, d.alone.BrokerLayout())
+		stream, err := d.running.NewStream(ctx, BrokerLayout(d.target))
 		if err != nil {
 			return fmt.Errorf("make the stream of %s: %w", d.Server, err)
 		}
@@ -129,7 +129,7 @@ func (l *Launcher) leadToDestinations(board *wire.Board, in *Instance) error {
 
 // addProxy returns the address at which the instance reaches the destination. The board is nil if the instance needs no proxy.
 func (d *Destination) addProxy(board *wire.Board, in *Instance) (string, error) {
-	link, upstream, protocol := in.ID.To(d.Server), d.alone.Stack.Broker.Addr(), d.alone.brokerCodec()
+	link, upstream, protocol := in.ID.To(d.Server), d.running.Addr(), brokerCodec(d.running, d.target)
 	switch {
 	case in.ID.Is(faults.Consumer) && !brokers.Of(d.Kind()).IsFinal: // nothing would follow its messages through a second broker
 		return nowhere, nil
@@ -139,8 +139,8 @@ func (d *Destination) addProxy(board *wire.Board, in *Instance) (string, error) 
 		return in.isolation.addDestination(board, link, d)
 	case in.container != nil:
 		return board.LinkAt(link, net.JoinHostPort(in.container.network.GatewayIP, "0"), upstream, protocol)
-	case d.alone.Target.HasSharedURL():
-		return in.group.addLine(in, d.Server, in.ID.Is(d.alone.PublisherRole()), upstream, protocol)
+	case d.target.HasSharedURL():
+		return in.group.addLine(in, d.Server, in.ID.Is(PublisherRole(d.target)), upstream, protocol)
 	}
 	return board.Link(link, upstream, protocol)
 }
@@ -148,7 +148,7 @@ func (d *Destination) addProxy(board *wire.Board, in *Instance) (string, error) 
 // addDestination returns the address of the new proxy in the namespace.
 func (s *isolation) addDestination(board *wire.Board, link faults.Link, d *Destination) (string, error) {
 	addr := isolate.DestinationAddr(len(s.destinations))
-	entrance, err := board.NewEntrance(link, addr, d.alone.Stack.Broker.Addr(), d.alone.brokerCodec())
+	entrance, err := board.NewEntrance(link, addr, d.running.Addr(), brokerCodec(d.running, d.target))
 	replaceLogin := d.login(addr)
 	s.furtherEntrances[d.Server] = entrance
 	s.destinations = append(s.destinations, isolate.Destination{

@@ -15,7 +15,7 @@ import (
 // A role that does not compile in this way starts as the user wrote it.
 func (l *Launcher) PutGoRunOnClock(ctx context.Context) {
 	l.goLinkStepByRole = map[string]*goclock.LinkStep{}
-	for _, role := range l.TestedRoles() {
+	for _, role := range TestedRoles(l.Target) {
 		p := l.Target.Process(role)
 		argv := goRunWithoutRunning(p.Start)
 		if argv == nil || p.InContainer() || os.MkdirAll(l.LogsDir, 0o755) != nil {

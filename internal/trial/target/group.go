@@ -20,7 +20,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/database/pgbouncer"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
-	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -121,7 +120,7 @@ func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, countByRole map[string]int, db database.Database, stream broker.Stream, logsDir string) (err error) {
 	g.requests.manifestDir, g.requests.setupSteps, g.Database = l.Target.Dir, l.Target.Setup, l.Stack.Database.Descriptor()
 	g.filesDir, g.logsDir = filepath.Join(l.ConfigFilesDir, filepath.Base(logsDir)), logsDir
-	g.late.target, g.late.broker = l.Target, &Destination{Server: faults.Broker, Stream: stream, alone: &Launcher{Target: l.Target, Stack: &stack.Stack{Broker: l.Stack.Broker}}}
+	g.late.target, g.late.broker = l.Target, &Destination{Server: faults.Broker, Stream: stream, target: l.Target, running: l.Stack.Broker}
 	if err := l.StartServices(g, logsDir); err != nil {
 		return err
 	}
@@ -143,7 +142,7 @@ func (l *Launcher) addMissingInstances(g *Group, s scenario.Scenario, countByRol
 			if g.HasRoomFor(map[string]int{string(role): i + 1}) {
 				continue
 			}
-			in := &Instance{ID: role.Instance(i), IsPooled: slices.Contains(l.PooledRoles(s), role)}
+			in := &Instance{ID: role.Instance(i), IsPooled: slices.Contains(PooledRoles(l.Target, s), role)}
 			g.Add(in) // add it now, so that Release can free its container and its port after an error
 			if err := l.connectInstance(in, db, stream, g.logsDir); err != nil {
 				return err

@@ -151,7 +151,7 @@ func (p *imageProcess) options(l *Launcher) (*isolate.Image, error) {
 	p.sharedByTarget[l.OriginsDir()] = l.OriginsDir()
 	return &isolate.Image{
 		Folder: p.image.folder.Path, Layer: layer, Hostname: p.hostname, UID: p.user.UID, GID: p.user.GID, Groups: p.user.Groups,
-		SharedByTarget: p.sharedByTarget, VolumeByTarget: p.volumes(), Volumes: l.overlays.Volumes,
+		SharedByTarget: p.sharedByTarget, VolumeByTarget: p.volumes(), Volumes: l.Files.overlays.Volumes,
 	}, nil
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/outer"
 	"github.com/outboxtest/outboxtest/internal/host/rootfs"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -119,33 +118,6 @@ func (c *Containers) Close() (err error) {
 	clear(c.store.volumesByDir)
 	clear(c.store.imageByName)
 	return err
-}
-
-// processesByKey returns the roles, the side services and the migrations, by their keys in the manifest.
-func (l *Launcher) processesByKey() map[string]targets.Process {
-	processes := map[string]targets.Process{"schema": manifest.MigrationOf(l.Target.Schema)}
-	for _, role := range l.TestedRoles() {
-		processes[role] = l.Target.Process(role)
-	}
-	for name, s := range l.Target.Services {
-		processes[manifest.ServiceKey(name)] = s.Process
-	}
-	for _, c := range manifest.ConsumersOf(l.Target.Manifest) {
-		if c.Database != nil {
-			processes[c.SchemaKey()] = manifest.MigrationOf(c.Database.Schema)
-		}
-	}
-	return processes
-}
-
-func (l *Launcher) containersByKey() map[string]targets.Container {
-	containers := map[string]targets.Container{}
-	for key, p := range l.processesByKey() {
-		if p.InContainer() {
-			containers[key] = p.Container
-		}
-	}
-	return containers
 }
 
 // volumesAt replaces the volumes in a folder with new ones, unless a test command still holds them.

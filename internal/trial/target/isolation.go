@@ -149,7 +149,7 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 	}
 	if s.image != nil {
 		for _, volume := range s.image.volumes() {
-			l.overlays.isOfRole.Store(volume.Name, true)
+			l.Files.overlays.isOfRole.Store(volume.Name, true)
 		}
 	}
 	s.board.WatchBacklog(s.namespace.Backlog())
@@ -270,11 +270,12 @@ func (s *isolation) explain(e *TargetError) *TargetError {
 }
 
 // migrateInIsolation runs the migration command in a namespace that leads to the database and to the side services.
-func (l *Launcher) migrateInIsolation(ctx context.Context, a manifest.Addresses, spec proc.Spec, image *imageProcess, services *sideServices) (err error) {
+func (step *schemaStep) migrateInIsolation(ctx context.Context, a manifest.Addresses, spec proc.Spec, image *imageProcess, services *sideServices) (err error) {
+	l := step.launcher
 	board := l.NewBoard(wire.Options{Log: l.Log})
 	s := &isolation{launcher: l, name: spec.Name, createsSchema: true, image: image, services: services, entrances: map[faults.Server]wire.Entrance{}}
 	defer func() { err = errors.Join(err, board.Close(), s.close()) }()
-	if _, err := s.addProxy(board, faults.App.Instance(0).To(faults.Postgres), l.Stack.Database.Addr(), l.migrationCodec(a.Database.Name)); err != nil {
+	if _, err := s.addProxy(board, faults.App.Instance(0).To(faults.Postgres), l.Stack.Database.Addr(), step.migrationCodec(a.Database.Name)); err != nil {
 		return err
 	}
 	if err := s.open(ctx, a, &spec); err != nil {

@@ -15,7 +15,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
-	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/payload"
@@ -106,32 +105,39 @@ func (g *Group) UsePublicPort(port int) {
 // AddServers starts the servers that next has beyond the last target, and leads the group's instances to them. It tells onBroker each
 // stream that takes the place of the first one. Two calls must not overlap.
 func (l *Launcher) AddServers(ctx context.Context, g *Group, next targets.Target, onBroker func(broker.Stream)) error {
-	last := g.late.target
-	if !l.canAddServers(g, last, next) {
+	change := serverChange{launcher: l, group: g, last: g.late.target, next: next, onBroker: onBroker}
+	if !change.canAddServers() {
 		return ErrNeedsRestart
 	}
-	return l.addServers(ctx, g, next, onBroker)
+	return change.addServers(ctx)
 }
 
-func (l *Launcher) addServers(ctx context.Context, g *Group, next targets.Target, onBroker func(broker.Stream)) error {
-	last := g.late.target
-	g.late.target = next
-	if err := l.fitBroker(ctx, g, next, onBroker); err != nil {
+// serverChange leads a running group from the servers of one target to those of the next.
+type serverChange struct {
+	launcher   *Launcher
+	group      *Group
+	last, next targets.Target
+	onBroker   func(broker.Stream)
+}
+
+func (c serverChange) addServers(ctx context.Context) error {
+	c.group.late.target = c.next
+	if err := c.fitBroker(ctx); err != nil {
 		return err
 	}
-	for _, name := range manifest.DestinationNames(next.Manifest) {
+	for _, name := range manifest.DestinationNames(c.next.Manifest) {
 		var err error
-		if old, isOld := last.Destinations[name]; !isOld {
-			err = l.addLateDestination(ctx, g, next, name)
-		} else if !reflect.DeepEqual(old.Broker, next.Destinations[name].Broker) {
-			err = l.extendDestination(ctx, g, next, name)
+		if old, isOld := c.last.Destinations[name]; !isOld {
+			err = c.addLateDestination(ctx, name)
+		} else if !reflect.DeepEqual(old.Broker, c.next.Destinations[name].Broker) {
+			err = c.extendDestination(ctx, name)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	for _, name := range namesBeyond(next.Services, last.Services) {
-		if err := l.addLateService(g, next, name); err != nil {
+	for _, name := range namesBeyond(c.next.Services, c.last.Services) {
+		if err := c.addLateService(name); err != nil {
 			return err
 		}
 	}
@@ -142,67 +148,67 @@ func namesBeyond[V any](all, known map[string]V) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { _, isKnown := known[name]; return isKnown })
 }
 
-func (l *Launcher) canAddServers(g *Group, last, next targets.Target) bool {
-	if last.TLS != next.TLS || len(namesBeyond(last.Services, next.Services)) > 0 {
+func (c serverChange) canAddServers() bool {
+	if c.last.TLS != c.next.TLS || len(namesBeyond(c.last.Services, c.next.Services)) > 0 {
 		return false
 	}
-	for _, role := range l.TestedRoles() {
-		if a, b := last.Process(role), next.Process(role); !reflect.DeepEqual(a.Env, b.Env) || !slices.Equal(a.Start, b.Start) {
+	for _, role := range TestedRoles(c.launcher.Target) {
+		if a, b := c.last.Process(role), c.next.Process(role); !reflect.DeepEqual(a.Env, b.Env) || !slices.Equal(a.Start, b.Start) {
 			return false
 		}
 	}
-	if slices.ContainsFunc(namesBeyond(next.Services, last.Services), func(name string) bool { return next.Services[name].InContainer() }) {
+	if slices.ContainsFunc(namesBeyond(c.next.Services, c.last.Services), func(name string) bool { return c.next.Services[name].InContainer() }) {
 		return false
 	}
-	return next.Broker.Kind == last.Broker.Kind || l.canReplaceBroker(g, last, next)
+	return c.next.Broker.Kind == c.last.Broker.Kind || c.canReplaceBroker()
 }
 
-func (l *Launcher) canReplaceBroker(g *Group, last, next targets.Target) bool {
-	isInUse := slices.ContainsFunc(g.Attempts(), func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
+func (c serverChange) canReplaceBroker() bool {
+	isInUse := slices.ContainsFunc(c.group.Attempts(), func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
 	isRealBroker := func(t targets.Target) bool { d := brokers.Of(t.Broker.Kind); return !d.IsFinal && !d.IsAbsent }
-	if isInUse || l.Target.HasBuiltinConsumer() {
+	if isInUse || c.launcher.Target.HasBuiltinConsumer() {
 		return false
 	}
-	return isRealBroker(last) && isRealBroker(next)
+	return isRealBroker(c.last) && isRealBroker(c.next)
 }
 
 // keep gives the destination its stream.
 func (late *lateServers) keep(ctx context.Context, d *Destination) (err error) {
-	if d.Stream, err = d.alone.Stack.Broker.NewStream(ctx, d.alone.BrokerLayout()); err == nil {
+	if d.Stream, err = d.running.NewStream(ctx, BrokerLayout(d.target)); err == nil {
 		late.withLock(func() { late.destinations = append(slices.Clip(late.destinations), d) })
 	}
 	return err
 }
 
 // fitBroker starts a broker of another kind, or gives the present one the topics that it lacks.
-func (l *Launcher) fitBroker(ctx context.Context, g *Group, next targets.Target, onBroker func(broker.Stream)) (err error) {
-	last := g.late.broker
-	d := &Destination{Server: faults.Broker, alone: &Launcher{Target: next, Stack: &stack.Stack{Broker: last.alone.Stack.Broker}}}
-	isSameKind := next.Broker.Kind == last.alone.Target.Broker.Kind
+func (c serverChange) fitBroker(ctx context.Context) (err error) {
+	last := c.group.late.broker
+	d := &Destination{Server: faults.Broker, target: c.next, running: last.running}
+	isSameKind := c.next.Broker.Kind == last.target.Broker.Kind
 	if isSameKind && reflect.DeepEqual(d.layoutOnServer(), last.layoutOnServer()) {
 		return nil
 	}
-	if d.EventReader, err = payload.NewEventReader(ctx, next.EventWithAbsolutePaths()); err != nil {
+	if d.EventReader, err = payload.NewEventReader(ctx, c.next.EventWithAbsolutePaths()); err != nil {
 		return err
 	}
 	if isSameKind {
-		err = g.late.extend(ctx, last, d)
-	} else if d.alone.Stack.Broker, err = l.Stack.StartNextBroker(ctx, brokers.Kind(next.Broker.Kind)); err == nil {
-		err = g.late.keep(g.ctx, d)
+		err = c.group.late.extend(ctx, last, d)
+	} else if d.running, err = c.launcher.Stack.StartNextBroker(ctx, brokers.Kind(c.next.Broker.Kind)); err == nil {
+		err = c.group.late.keep(c.group.ctx, d)
 	}
 	if err != nil {
 		return err
 	}
-	g.late.withLock(func() { g.late.broker = d })
-	if onBroker(d.Stream); !isSameKind {
-		g.leadToBroker(d)
+	c.group.late.withLock(func() { c.group.late.broker = d })
+	if c.onBroker(d.Stream); !isSameKind {
+		c.group.leadToBroker(d)
 	}
 	return nil
 }
 
 // layoutOnServer leaves out the queues, unless the server has such.
 func (d *Destination) layoutOnServer() broker.Layout {
-	layout := d.alone.BrokerLayout()
+	layout := BrokerLayout(d.target)
 	if !brokers.Of(d.Kind()).HasExchanges {
 		layout.Queues, layout.BuiltinConsumerQueue = nil, ""
 	}
@@ -215,7 +221,7 @@ func (late *lateServers) extend(ctx context.Context, old, d *Destination) (err e
 	if !canExtend {
 		return ErrNeedsRestart
 	}
-	if d.Stream, err = last.Extend(ctx, d.alone.BrokerLayout()); err == nil {
+	if d.Stream, err = last.Extend(ctx, BrokerLayout(d.target)); err == nil {
 		late.withLock(func() { late.destinations = append(slices.Clip(late.destinations), d) })
 	}
 	return err
@@ -223,10 +229,10 @@ func (late *lateServers) extend(ctx context.Context, old, d *Destination) (err e
 
 // leadToBroker holds for the later connections.
 func (g *Group) leadToBroker(d *Destination) {
-	running := d.alone.Stack.Broker
+	running := d.running
 	for _, in := range g.isolated() {
 		entrance, replaceLogin := in.isolation.entrances[faults.Broker], d.login(isolate.BrokerAddr)
-		entrance.Replace(running.Addr(), d.alone.brokerCodec())
+		entrance.Replace(running.Addr(), brokerCodec(d.running, d.target))
 		in.isolation.namespace.ChangeRoutes(func(r *isolate.Routes) {
 			others := r.HandOver
 			r.Broker, r.HandOver = isolate.Protocol(d.Kind()), func(a isolate.Attempt, client net.Conn, firstBytes []byte, answers *isolate.Answers) {
@@ -246,16 +252,16 @@ func (d *Destination) login(addr string) func(server net.Conn) io.ReadWriteClose
 	return brokerLogin(d.Kind(), manifest.BrokerAddress{URL: a.URL, User: a.User, Password: a.Password})
 }
 
-func (l *Launcher) addLateDestination(ctx context.Context, g *Group, next targets.Target, name string) error {
-	d, err := l.startDestination(ctx, next, name)
+func (c serverChange) addLateDestination(ctx context.Context, name string) error {
+	d, err := c.launcher.startDestination(ctx, c.next, name)
 	if err != nil {
 		return err
 	}
-	if err := g.late.keep(g.ctx, d); err != nil {
+	if err := c.group.late.keep(c.group.ctx, d); err != nil {
 		return err
 	}
-	for _, in := range g.isolated() {
-		if _, err := d.addProxy(g.Board, in); err != nil {
+	for _, in := range c.group.isolated() {
+		if _, err := d.addProxy(c.group.Board, in); err != nil {
 			return err
 		}
 		in.isolation.namespace.ChangeRoutes(func(r *isolate.Routes) { r.Destinations = in.isolation.destinations })
@@ -264,32 +270,32 @@ func (l *Launcher) addLateDestination(ctx context.Context, g *Group, next target
 }
 
 // extendDestination gives a further broker the topics that it lacks.
-func (l *Launcher) extendDestination(ctx context.Context, g *Group, next targets.Target, name string) error {
-	d, err := l.startDestination(ctx, next, name)
+func (c serverChange) extendDestination(ctx context.Context, name string) error {
+	d, err := c.launcher.startDestination(ctx, c.next, name)
 	if err != nil {
 		return err
 	}
-	for _, old := range slices.Backward(slices.Concat(l.Destinations, g.LateDestinations())) {
+	for _, old := range slices.Backward(slices.Concat(c.launcher.Destinations, c.group.LateDestinations())) {
 		if old.Server == d.Server && old.Kind() == d.Kind() {
-			return g.late.extend(ctx, old, d)
+			return c.group.late.extend(ctx, old, d)
 		}
 	}
 	return ErrNeedsRestart
 }
 
-func (l *Launcher) addLateService(g *Group, next targets.Target, name string) error {
-	alone := *l
-	alone.Target.Services = map[string]targets.Service{name: next.Services[name]}
-	alone.ConfigFilesDir = filepath.Join(g.filesDir, name)
-	started, err := alone.startServices(g.ctx, g.logsDir, g.OnServiceExit)
+func (c serverChange) addLateService(name string) error {
+	alone := *c.launcher
+	alone.Target.Services = map[string]targets.Service{name: c.next.Services[name]}
+	alone.ConfigFilesDir = filepath.Join(c.group.filesDir, name)
+	started, err := alone.startServices(c.group.ctx, c.group.logsDir, c.group.OnServiceExit)
 	if err != nil {
 		return errors.Join(err, started.stop())
 	}
-	g.services.startedByName.Store(name, started.list[0])
-	g.services.late.Store(new(append(slices.Clip(g.services.lateOnes()), started)))
-	for _, in := range g.isolated() {
+	c.group.services.startedByName.Store(name, started.list[0])
+	c.group.services.late.Store(new(append(slices.Clip(c.group.services.lateOnes()), started)))
+	for _, in := range c.group.isolated() {
 		in.isolation.namespace.ChangeRoutes(func(r *isolate.Routes) {
-			r.Services = append(slices.Clip(r.Services), started.routeTo(name, next.Services[name], started.list[0].addr))
+			r.Services = append(slices.Clip(r.Services), started.routeTo(name, c.next.Services[name], started.list[0].addr))
 		})
 	}
 	return nil

@@ -13,11 +13,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/host/authority"
 	"github.com/outboxtest/outboxtest/internal/host/clock"
 
-	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/host/filetree"
 	"github.com/outboxtest/outboxtest/internal/host/goclock"
 	"github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
@@ -25,10 +22,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/database/engines"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
-	"github.com/outboxtest/outboxtest/internal/spec/brokers"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/debezium"
-	"github.com/outboxtest/outboxtest/internal/trial/roles"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/targets"
@@ -54,29 +48,27 @@ type Launcher struct {
 	Secrets []string
 	// Clock is the clock of the current trial's processes. It is nil for the real clock.
 	Clock *clock.Clock
-	// Destinations are those after the first. Prepare sets the field.
+	// Destinations are those after the first. Prepare sets this field and the next two.
 	Destinations []*Destination
+	Files        Files
+	SchemaSlots  SchemaSlots
 
-	connectWorker *debezium.Worker       // set by Prepare if the relay is a Kafka Connect worker
-	schemaSlots   []database.LogicalSlot // set by Prepare
-	authority     *authority.Authority   // set by Prepare if the manifest has tls
-	trustDir      string                 // the folder with its certificate
-	overlays      *overlays              // set by Prepare if the target is isolated
-	schemaFiles   SavedFiles             // set by Prepare
-	data          *filetree.Tree         // see dataFiles
+	connectWorker *debezium.Worker // set by Prepare if the relay is a Kafka Connect worker
+	trust         *trust           // set by Prepare if the manifest has tls
 
 	goLinkStepByRole map[string]*goclock.LinkStep // set by PutGoRunOnClock
 }
 
 // Prepare builds the target's images and creates its schema in the template database.
-func (l *Launcher) Prepare(ctx context.Context) error {
+func (l *Launcher) Prepare(ctx context.Context) (err error) {
+	l.Files = newFiles(l.ConfigFilesDir)
 	if err := l.checkPoolerIsInstalled(); err != nil {
 		return err
 	}
 	if err := l.checkIsolation(ctx); err != nil {
 		return err
 	}
-	if err := l.prepareTLS(); err != nil {
+	if l.trust, err = newTrust(l.Target, l.ConfigFilesDir); err != nil {
 		return err
 	}
 	if err := l.startDestinations(ctx); err != nil {
@@ -91,9 +83,11 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 	if db, keepsLogins := l.Stack.Database.(database.LoginKeeper); keepsLogins {
 		db.KeepPasswords(!l.Target.Isolate)
 	}
-	if err := l.keepDataOf(func() error { return l.createTemplates(ctx) }); err != nil {
+	step := &schemaStep{launcher: l}
+	if err := l.Files.keepDataOf(func() error { return step.createTemplates(ctx) }); err != nil {
 		return fmt.Errorf("prepare the template database: %w", err)
 	}
+	l.SchemaSlots = step.slots
 	l.noteLoginsWithoutIsolation()
 	return l.installConnectWorker(ctx)
 }
@@ -103,7 +97,7 @@ func (l *Launcher) Engine() engines.Engine { return engines.Of(l.Stack.Database.
 
 // PrepareImages builds the images that are not built yet. It needs only the fields Target and Containers.
 func (l *Launcher) PrepareImages(ctx context.Context) error {
-	containers := l.containersByKey()
+	containers := containersByKey(l.Target)
 	for _, key := range slices.Sorted(maps.Keys(containers)) {
 		if err := l.prepareImage(ctx, key, containers[key]); err != nil {
 			return err
@@ -112,68 +106,9 @@ func (l *Launcher) PrepareImages(ctx context.Context) error {
 	return nil
 }
 
-// TestedRoles returns the names of the roles that are under test, with each consumer program. The result does not include
-// the harness's built-in consumer.
-func (l *Launcher) TestedRoles() []string {
-	list := []string{targets.RoleApp}
-	if !l.Target.Relay.InApp {
-		list = append(list, targets.RoleRelay)
-	}
-	for _, c := range manifest.StartedConsumers(l.Target.Manifest) {
-		list = append(list, c.Key)
-	}
-	return list
-}
-
-// PublisherRole returns the role that takes events from the outbox to the broker.
-func (l *Launcher) PublisherRole() faults.Role {
-	if l.Target.Relay.InApp {
-		return faults.App
-	}
-	return faults.Relay
-}
-
-// Consumers returns the names of the consumers whose effects are judged. It is empty if messages end at the destination and
-// the target has no consumer.
-func (l *Launcher) Consumers() []string {
-	if l.Target.HasBuiltinConsumer() {
-		return []string{roles.ConsumerName}
-	}
-	names := []string{} // JSON has a list here, never null
-	for _, c := range manifest.ConsumersOf(l.Target.Manifest) {
-		names = append(names, c.Names...)
-	}
-	return names
-}
-
-// BrokerLayout returns what the broker must have before the roles start: the topics and queues of the manifest,
-// and a queue for the built-in consumer.
-func (l *Launcher) BrokerLayout() broker.Layout {
-	b := l.Target.Broker
-	layout := broker.Layout{
-		Topics: b.Topics, TargetStreamName: b.Stream, ExistingStreamName: b.ExistingStream,
-		ExchangeType: b.ExchangeType, Queues: slices.Clone(b.Queues), DeduplicationScope: b.DeduplicationScope,
-		AnswerStatus: b.Answer.Status, AnswerBody: b.Answer.Body,
-	}
-	// The trial of a route starts no such consumer. Its queue still stands for those of other teams, without which RabbitMQ keeps nothing.
-	if !manifest.HasOwnConsumer(l.Target.Manifest) && !brokers.Of(b.Kind).IsFinal {
-		layout.Queues, layout.BuiltinConsumerQueue = append(layout.Queues, roles.ConsumerName), roles.ConsumerName
-	}
-	for _, name := range slices.Sorted(maps.Keys(b.QueuesAs)) {
-		layout.Queues = append(layout.Queues, name)
-		if q := b.QueuesAs[name]; q.Type == manifest.QueueQuorum {
-			if layout.DeliveryLimitByQuorumQueue == nil {
-				layout.DeliveryLimitByQuorumQueue = map[string]int{}
-			}
-			layout.DeliveryLimitByQuorumQueue[name] = q.DeliveryLimit
-		}
-	}
-	return layout
-}
-
 // brokerCodec returns the protocol for one proxy to the broker.
-func (l *Launcher) brokerCodec() wire.Protocol {
-	newCodec, layout := l.Stack.Broker.Codec(), l.BrokerLayout()
+func brokerCodec(running broker.Broker, t targets.Target) wire.Protocol {
+	newCodec, layout := running.Codec(), BrokerLayout(t)
 	return func() frame.Conversation {
 		codec := newCodec()
 		if feeder, ok := codec.(frame.Feeder); ok && layout.BuiltinConsumerQueue != "" {

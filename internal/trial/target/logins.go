@@ -112,7 +112,7 @@ func (l *Launcher) noteLoginsWithoutIsolation() {
 		return
 	}
 	user, _ := l.Stack.Database.Credentials()
-	for _, role := range l.TestedRoles() {
+	for _, role := range TestedRoles(l.Target) {
 		if !l.Target.Isolate || manifest.RunsInEngine(l.Target.Manifest, l.Target.Process(role)) {
 			db.AdmitsOwnRole(database.Login{Program: role, User: user, Obstacle: "it is not isolated"})
 		}

@@ -36,14 +36,14 @@ func (l *Launcher) openOverlays(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("prepare the overlays: %w", err)
 	}
-	l.overlays = &overlays{Folders: isolate.Folders{Volumes: volumes}}
-	for _, path := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(l.workFolders(), l.mountedFolders())))) {
+	l.Files.overlays = &overlays{Folders: isolate.Folders{Volumes: volumes}}
+	for _, path := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(workFolders(l.Target), mountedFolders(l.Target))))) {
 		if err := volumes.Overlay(path); err != nil {
 			l.warnOfRealWrites(path, err)
 			continue
 		}
-		l.overlays.isOfRole.Store(path, true)
-		l.overlays.Overlaid = append(l.overlays.Overlaid, path)
+		l.Files.overlays.isOfRole.Store(path, true)
+		l.Files.overlays.Overlaid = append(l.Files.overlays.Overlaid, path)
 	}
 	return nil
 }
@@ -51,16 +51,15 @@ func (l *Launcher) openOverlays(ctx context.Context) error {
 // warnOfRealWrites says nothing if all processes come from images. They never see the real folder.
 func (l *Launcher) warnOfRealWrites(dir string, why error) {
 	isLocal := func(p targets.Process) bool { return len(p.Start) > 0 && !p.InContainer() }
-	if l.Warn != nil && slices.ContainsFunc(slices.Collect(maps.Values(l.processesByKey())), isLocal) {
+	if l.Warn != nil && slices.ContainsFunc(slices.Collect(maps.Values(processesByKey(l.Target))), isLocal) {
 		l.Warn(fmt.Sprintf("each trial of the service writes into the real folder %s, and may change your files there (%v); run outboxtest in a copy of it", dir, why))
 	}
 }
 
 // workFolders returns the outermost of the manifest's folder and of those in which programs of this machine run.
-func (l *Launcher) workFolders() []string {
-	t := l.Target
+func workFolders(t targets.Target) []string {
 	dirs := []string{t.CommandDir(manifest.Command{})}
-	for _, p := range l.processesByKey() {
+	for _, p := range processesByKey(t) {
 		if p.InContainer() {
 			continue
 		}
@@ -73,9 +72,9 @@ func (l *Launcher) workFolders() []string {
 }
 
 // mountedFolders returns the folders that the roles' images mount. A test command finds the roles' files there.
-func (l *Launcher) mountedFolders() (dirs []string) {
-	for _, role := range l.TestedRoles() {
-		if p := l.Target.Process(role); manifest.RunsFromImage(l.Target.Manifest, p) {
+func mountedFolders(t targets.Target) (dirs []string) {
+	for _, role := range TestedRoles(t) {
+		if p := t.Process(role); manifest.RunsFromImage(t.Manifest, p) {
 			dirs = append(dirs, realPaths(slices.Collect(maps.Values(p.Mounts))...)...)
 		}
 	}
@@ -112,7 +111,7 @@ func isBelowAny(path string, dirs []string) bool {
 
 // Folders returns what an isolated program of this machine sees in place of the user's folders.
 func (l *Launcher) Folders() isolate.Folders {
-	if l.overlays == nil {
+	if l.Files.overlays == nil {
 		return isolate.Folders{}
 	}
 	// The harness exchanges files with the processes in these, and any of them may lie in the user's folder.
@@ -123,7 +122,7 @@ func (l *Launcher) Folders() isolate.Folders {
 	if c := l.Stack.Clock; c != nil {
 		own = append(own, c.Dir())
 	}
-	folders := l.overlays.Folders
+	folders := l.Files.overlays.Folders
 	folders.Shared = outermost(slices.DeleteFunc(realPaths(own...), func(dir string) bool {
 		return !isBelowAny(dir, folders.Overlaid) || slices.Contains(folders.Overlaid, dir)
 	}))

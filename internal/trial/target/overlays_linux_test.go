@@ -24,6 +24,7 @@ func newOverlaidJob(t *testing.T, dir string) *overlaidJob {
 		t.Skip("it needs namespaces")
 	}
 	j := &overlaidJob{t: t, Launcher: &Launcher{Target: targets.Target{Dir: dir}, Stack: &stack.Stack{}, ConfigFilesDir: t.TempDir(), Containers: NewContainers(nil)}}
+	j.Files = newFiles(j.ConfigFilesDir)
 	j.Target.Isolate, j.Target.App.Start = true, []string{"app"}
 	j.SelfCommand = func(string) (argv, env []string) { return []string{"/proc/self/exe"}, nil }
 	j.Warn = func(text string) { j.warnings = append(j.warnings, text) }
@@ -40,7 +41,7 @@ func (j *overlaidJob) must(errs ...error) {
 }
 
 func (j *overlaidJob) top() string {
-	files, err := j.overlays.Volumes.Files(isolate.VolumeOf(j.overlays.Overlaid[0]))
+	files, err := j.Files.overlays.Volumes.Files(isolate.VolumeOf(j.Files.overlays.Overlaid[0]))
 	j.must(err)
 	return files.Path
 }
@@ -68,19 +69,19 @@ func TestWhatOutlastsATrialAndWhatReachesAnotherJob(t *testing.T) {
 	dir := t.TempDir()
 	first, second := newOverlaidJob(t, dir), newOverlaidJob(t, dir)
 	var ofSchema savedVolumes
-	first.must(first.keepDataOf(func() (err error) {
+	first.must(first.Files.keepDataOf(func() (err error) {
 		first.must(first.create("keys", "node_modules"))
-		ofSchema, err = first.filesForOtherJobs()
+		ofSchema, err = first.Files.filesForOtherJobs()
 		return err
-	}), first.CreateDataFolder(), first.create("upload", "__pycache__"))
-	state, err := first.SaveFiles(SavedFiles{})
+	}), first.Files.CreateDataFolder(), first.create("upload", "__pycache__"))
+	state, err := first.Files.Save()
 
-	first.must(err, first.create("later"), first.RestoreFiles(state))
+	first.must(err, first.create("later"), first.Files.Restore(state))
 	first.expect("__pycache__ keys node_modules upload")
-	first.must(first.CreateDataFolder())
+	first.must(first.Files.CreateDataFolder())
 	first.expect("__pycache__ keys node_modules")
 
-	second.must(second.overlays.restore(nil, ofSchema, nil), second.RestoreFiles(state))
+	second.must(second.Files.overlays.restore(nil, ofSchema, nil), second.Files.Restore(state))
 	second.expect("keys node_modules upload")
 	if entries, _ := os.ReadDir(dir); len(entries) > 0 || len(first.warnings) > 0 {
 		t.Errorf("the owner has %v, and was told %v", entries, first.warnings)
@@ -89,11 +90,11 @@ func TestWhatOutlastsATrialAndWhatReachesAnotherJob(t *testing.T) {
 
 func TestATestCommandKeepsItsFilesOverARestart(t *testing.T) {
 	j, done := newOverlaidJob(t, t.TempDir()), make(chan struct{})
-	j.overlays.Volumes.HoldUntil(done)
-	j.must(j.create("fixture"), j.openOverlays(t.Context()), j.CreateDataFolder())
+	j.Files.overlays.Volumes.HoldUntil(done)
+	j.must(j.create("fixture"), j.openOverlays(t.Context()), j.Files.CreateDataFolder())
 	j.expect("fixture")
 	close(done)
-	j.must(j.CreateDataFolder())
+	j.must(j.Files.CreateDataFolder())
 	j.expect("")
 }
 
@@ -101,8 +102,8 @@ func TestAFolderWithoutAnOverlayIsNamed(t *testing.T) {
 	dir := t.TempDir()
 	j := newOverlaidJob(t, t.TempDir())
 	j.Target.Dir = dir
-	j.overlays.Volumes.HoldUntil(make(chan struct{})) // the next job then gets a keeper that can mount nothing
-	j.must(j.overlays.Volumes.Close(), j.openOverlays(t.Context()))
+	j.Files.overlays.Volumes.HoldUntil(make(chan struct{})) // the next job then gets a keeper that can mount nothing
+	j.must(j.Files.overlays.Volumes.Close(), j.openOverlays(t.Context()))
 	if len(j.warnings) != 1 || !strings.Contains(j.warnings[0], "writes into the real folder "+dir) || len(j.Folders().Overlaid) > 0 {
 		t.Errorf("the owner was told %q", j.warnings)
 	}

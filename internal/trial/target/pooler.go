@@ -14,13 +14,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/database/pgbouncer"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // PooledRoles returns the target's roles that the manifest or the scenario puts behind the pooler.
-func (l *Launcher) PooledRoles(s scenario.Scenario) (pooled []faults.Role) {
-	for _, name := range l.TestedRoles() {
+func PooledRoles(t targets.Target, s scenario.Scenario) (pooled []faults.Role) {
+	for _, name := range TestedRoles(t) {
 		role := faults.Role(name)
-		if l.Target.Process(name).Pooler != "" || l.IsPooledBy(s, role) {
+		if t.Process(name).Pooler != "" || IsPooledBy(t, s, role) {
 			pooled = append(pooled, role)
 		}
 	}
@@ -28,13 +29,13 @@ func (l *Launcher) PooledRoles(s scenario.Scenario) (pooled []faults.Role) {
 }
 
 // IsPooledBy reports whether the scenario puts the role behind the pooler. An app that is also the relay counts as both.
-func (l *Launcher) IsPooledBy(s scenario.Scenario, role faults.Role) bool {
-	return slices.Contains(s.Pooler, role.Base()) || role == l.PublisherRole() && slices.Contains(s.Pooler, faults.Relay)
+func IsPooledBy(t targets.Target, s scenario.Scenario, role faults.Role) bool {
+	return slices.Contains(s.Pooler, role.Base()) || role == PublisherRole(t) && slices.Contains(s.Pooler, faults.Relay)
 }
 
 // checkPoolerIsInstalled returns an error if the manifest asks for a pooler that this machine lacks.
 func (l *Launcher) checkPoolerIsInstalled() error {
-	roles := l.PooledRoles(scenario.Scenario{})
+	roles := PooledRoles(l.Target, scenario.Scenario{})
 	if len(roles) == 0 {
 		return nil
 	}
@@ -63,7 +64,7 @@ func (l *Launcher) startPooler(ctx context.Context, s scenario.Scenario, main da
 		ServerAddr: db.Addr(), Database: main.Name(),
 	}
 	o.User, o.Password = db.Credentials()
-	for _, role := range l.PooledRoles(s) {
+	for _, role := range PooledRoles(l.Target, s) {
 		for i := range InstanceCountByRole(l.Target, s)[string(role)] {
 			o.Clients = append(o.Clients, PoolerUser(role.Instance(i)))
 		}

@@ -32,7 +32,7 @@ func (l *Launcher) addProxies(board *wire.Board, in *Instance, database string) 
 			return in.isolation.addProxy(board, in.ID.To(server), upstream, protocol)
 		}
 		if in.container == nil && server == faults.Broker && l.Target.HasSharedURL() && in.group != nil {
-			return in.group.addLine(in, server, in.ID.Is(l.PublisherRole()), upstream, protocol)
+			return in.group.addLine(in, server, in.ID.Is(PublisherRole(l.Target)), upstream, protocol)
 		}
 		if in.container == nil {
 			return board.Link(in.ID.To(server), upstream, protocol)
@@ -49,7 +49,7 @@ func (l *Launcher) addProxies(board *wire.Board, in *Instance, database string) 
 	if l.Stack.Broker.Descriptor().IsAbsent {
 		return databaseAddr, "", nil
 	}
-	if brokerAddr, err = add(faults.Broker, brokers.Of(l.Target.Broker.Kind).DefaultPort, l.Stack.Broker.Addr(), l.brokerCodec()); err != nil {
+	if brokerAddr, err = add(faults.Broker, brokers.Of(l.Target.Broker.Kind).DefaultPort, l.Stack.Broker.Addr(), brokerCodec(l.Stack.Broker, l.Target)); err != nil {
 		return "", "", fmt.Errorf("make the proxy of %s to the %s: %w", in.ID, l.Stack.Broker.Descriptor().Noun, err)
 	}
 	return databaseAddr, brokerAddr, nil

@@ -33,7 +33,7 @@ func (l *Launcher) RetireFor(g *Group, next targets.Target) error {
 	}
 	gone := goneServers(last, next)
 	staying := slices.DeleteFunc(slices.Clone(g.withSpares()), func(in *Instance) bool { return !l.For(next).canKeep(in, last, gone) })
-	isChanged := len(staying) < len(g.withSpares()) || len(gone) > 0 || len(l.For(next).TestedRoles()) > len(l.For(last).TestedRoles())
+	isChanged := len(staying) < len(g.withSpares()) || len(gone) > 0 || len(TestedRoles(next)) > len(TestedRoles(last))
 	if isChanged && !canRewire(last, next) {
 		return ErrNeedsRestart
 	}
@@ -82,7 +82,7 @@ func canRewire(last, next targets.Target) bool {
 		return manifest.DestinationOfMock(last.Manifest, name)+manifest.DestinationOfMock(next.Manifest, name) != ""
 	}
 	isAbsent := brokers.Of(last.Broker.Kind).IsAbsent || brokers.Of(next.Broker.Kind).IsAbsent
-	hasImage := len((&Launcher{Target: last}).containersByKey())+len((&Launcher{Target: next}).containersByKey()) > 0
+	hasImage := len(containersByKey(last))+len(containersByKey(next)) > 0
 	return next.Isolate && !slices.Contains([]bool{hasImage, next.CallsConsumer(), isAbsent, slices.ContainsFunc(next.ServiceNames(), isMock)}, true)
 }
 
@@ -105,7 +105,7 @@ func (l *Launcher) canKeep(in *Instance, last targets.Target, gone []faults.Serv
 		old.Port = now.Port
 	}
 	old.Ready.Subscribed, old.ReadyWithin = now.Ready.Subscribed, now.ReadyWithin
-	if !slices.Contains(l.TestedRoles(), in.ID.Role) || !reflect.DeepEqual(old, now) {
+	if !slices.Contains(TestedRoles(l.Target), in.ID.Role) || !reflect.DeepEqual(old, now) {
 		return false
 	}
 	return in.isolation == nil || !slices.ContainsFunc(gone, func(server faults.Server) bool { return in.isolation.dependsOn(server, last) })
@@ -150,14 +150,15 @@ func (l *Launcher) Retarget(ctx context.Context, g *Group, next targets.Target, 
 			return first, err
 		}
 	}
-	if err := l.addServers(ctx, g, next, func(broker.Stream) {}); err != nil {
+	change := serverChange{launcher: l, group: g, last: g.late.target, next: next, onBroker: func(broker.Stream) {}}
+	if err := change.addServers(ctx); err != nil {
 		return first, err
 	}
 	if err := l.takeLateDestinations(ctx, g, first); err != nil {
 		return first, err
 	}
 	*l = *l.For(next)
-	if err := l.Stack.UseBroker(ctx, next.Broker.Kind); err != nil || l.Stack.Broker != g.late.broker.alone.Stack.Broker {
+	if err := l.Stack.UseBroker(ctx, next.Broker.Kind); err != nil || l.Stack.Broker != g.late.broker.running {
 		return g.late.broker.Stream, cmp.Or(err, ErrNeedsRestart)
 	}
 	for _, in := range g.withSpares() {
@@ -204,14 +205,14 @@ func (s *isolation) removeDestination(server faults.Server) {
 
 // takeLateDestinations makes the further ones the launcher's own, and drops the streams of the brokers that were replaced.
 func (l *Launcher) takeLateDestinations(ctx context.Context, g *Group, first broker.Stream) (err error) {
-	present, further := g.late.broker.alone.Stack.Broker, slices.Clone(l.Destinations)
+	present, further := g.late.broker.running, slices.Clone(l.Destinations)
 	if l.Stack.Broker != present {
 		err = first.Drop(ctx)
 	}
 	for _, d := range g.LateDestinations() {
 		if d.Server != faults.Broker {
 			further = append(slices.DeleteFunc(further, func(old *Destination) bool { return old.Server == d.Server }), d)
-		} else if d.alone.Stack.Broker != present {
+		} else if d.running != present {
 			err = errors.Join(err, d.Stream.Drop(ctx))
 		}
 	}

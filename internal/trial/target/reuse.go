@@ -22,11 +22,6 @@ func MostInstancesByRole(t targets.Target, s scenario.Scenario, relays int) map[
 	return n
 }
 
-// UsesEngine reports whether a container engine runs one of the target's processes.
-func (l *Launcher) UsesEngine() bool {
-	return !l.Target.Unpack && len(l.containersByKey()) > 0
-}
-
 // HasRoomFor reports whether the group has so many instances of each role.
 func (g *Group) HasRoomFor(countByRole map[string]int) bool {
 	for role, n := range countByRole {

@@ -16,7 +16,7 @@ type SavedAddresses struct {
 
 // SaveAddresses returns those that the group has now.
 func (l *Launcher) SaveAddresses(g *Group) SavedAddresses {
-	saved := SavedAddresses{dataDir: l.dataDir(), byLink: map[faults.Link]string{}, byService: map[string]string{}}
+	saved := SavedAddresses{dataDir: l.Files.dataDir, byLink: map[faults.Link]string{}, byService: map[string]string{}}
 	for _, s := range g.services.services() {
 		saved.byService[s.name] = s.addr
 	}
@@ -30,7 +30,7 @@ func (l *Launcher) SaveAddresses(g *Group) SavedAddresses {
 
 // NewAddressReplacer returns a replacer that turns the saved addresses into the group's own.
 func (l *Launcher) NewAddressReplacer(g *Group, saved SavedAddresses) (*strings.Replacer, error) {
-	pairs := []string{saved.dataDir, l.dataDir()}
+	pairs := []string{saved.dataDir, l.Files.dataDir}
 	for _, s := range g.services.services() {
 		if old, ok := saved.byService[s.name]; ok {
 			pairs = append(pairs, old, s.addr)

@@ -12,7 +12,7 @@ func TestAStoredWebhookLeadsToTheRestoredTrial(t *testing.T) {
 		}
 		return g, "http://" + addr + "/hook"
 	}
-	l := &Launcher{ConfigFilesDir: t.TempDir()}
+	l := &Launcher{Files: newFiles(t.TempDir())}
 	saver, stored := newGroup()
 	restored, own := newGroup()
 	_, other := newGroup()

@@ -30,22 +30,22 @@ type savedVolume struct {
 
 func isOutsideState(i filetree.Item) bool { return filetree.IsOfProcess(i) || filetree.IsCache(i) }
 
-// SaveFiles copies the data folder, and what the roles have changed in the user's folders and in their volumes. It leaves out caches
-// and logs. The result shares unchanged content with all earlier ones, so it does not need the last.
-func (l *Launcher) SaveFiles(SavedFiles) (saved SavedFiles, err error) {
-	if saved.data, err = l.dataFiles().Save(nil); err != nil {
+// Save copies the data folder, and what the roles have changed in the user's folders and in their volumes. It leaves out caches
+// and logs. The result shares unchanged content with all earlier ones.
+func (f *Files) Save() (saved SavedFiles, err error) {
+	if saved.data, err = f.data.Save(nil); err != nil {
 		return SavedFiles{}, fmt.Errorf("the data folder: %w", err)
 	}
-	saved.volumes, err = l.overlays.save(l.overlays.ofRoles(), isOutsideState)
+	saved.volumes, err = f.overlays.save(f.overlays.ofRoles(), isOutsideState)
 	return saved, err
 }
 
-// RestoreFiles puts saved files back, also under running processes. It writes only what differs, and leaves their sockets and caches.
-func (l *Launcher) RestoreFiles(saved SavedFiles) error {
-	if err := errors.Join(os.MkdirAll(l.dataDir(), 0o700), l.dataFiles().Restore(saved.data, filetree.IsSocketOrPipe)); err != nil {
+// Restore puts saved files back, also under running processes. It writes only what differs, and leaves their sockets and caches.
+func (f *Files) Restore(saved SavedFiles) error {
+	if err := errors.Join(os.MkdirAll(f.dataDir, 0o700), f.data.Restore(saved.data, filetree.IsSocketOrPipe)); err != nil {
 		return fmt.Errorf("the data folder: %w", err)
 	}
-	return l.overlays.restore(l.overlays.ofRoles(), saved.volumes, isOutsideState)
+	return f.overlays.restore(f.overlays.ofRoles(), saved.volumes, isOutsideState)
 }
 
 // inUse returns nil for a target that is not isolated.

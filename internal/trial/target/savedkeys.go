@@ -60,7 +60,7 @@ func (l *Launcher) ownRedisServers(ctx context.Context, g *Group) (list []redisS
 	}
 	add(faults.Broker, l.Stack.Broker)
 	for _, d := range slices.Concat(l.Destinations, g.LateDestinations()) {
-		add(d.Server, d.alone.Stack.Broker)
+		add(d.Server, d.running)
 	}
 	return list
 }

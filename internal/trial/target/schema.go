@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 const (
@@ -29,18 +30,25 @@ const (
 	disconnectTimeout = 30 * time.Second
 )
 
+// schemaStep creates the template databases of a launcher's target, before any trial.
+type schemaStep struct {
+	launcher *Launcher
+	slots    SchemaSlots
+}
+
 // createSchema creates the schema in the template database, of which each trial gets a copy.
-func (l *Launcher) createSchema(ctx context.Context, session database.Session) error {
-	if err := l.applySchemaFiles(ctx, session); err != nil {
+func (step *schemaStep) createSchema(ctx context.Context, session database.Session) error {
+	if err := step.applySchemaFiles(ctx, session); err != nil {
 		return err
 	}
-	return l.completeSchema(ctx, session)
+	return step.completeSchema(ctx, session)
 }
 
 // completeSchema does what comes after the schema files.
-func (l *Launcher) completeSchema(ctx context.Context, session database.Session) error {
-	if l.hasSchemaProgram() {
-		if err := l.runSchemaProgram(ctx, session); err != nil {
+func (step *schemaStep) completeSchema(ctx context.Context, session database.Session) error {
+	l := step.launcher
+	if hasSchemaProgram(l.Target) {
+		if err := step.runSchemaProgram(ctx, session); err != nil {
 			return err
 		}
 	}
@@ -53,13 +61,14 @@ func (l *Launcher) completeSchema(ctx context.Context, session database.Session)
 	return nil
 }
 
-func (l *Launcher) hasSchemaProgram() bool {
-	return manifest.HasMigration(l.Target.Schema) || l.Target.Schema.ByApp
+func hasSchemaProgram(t targets.Target) bool {
+	return manifest.HasMigration(t.Schema) || t.Schema.ByApp
 }
 
 // runSchemaProgram runs the migration command, or the app if there is no such command. It then waits until that
 // program's connections to PostgreSQL are closed. The program gets side services of its own.
-func (l *Launcher) runSchemaProgram(ctx context.Context, session database.Session) (err error) {
+func (step *schemaStep) runSchemaProgram(ctx context.Context, session database.Session) (err error) {
+	l := step.launcher
 	logs, err := l.CreateEmptyLogFolder("template")
 	if err != nil {
 		return err
@@ -69,19 +78,20 @@ func (l *Launcher) runSchemaProgram(ctx context.Context, session database.Sessio
 	if err != nil {
 		return err
 	}
-	run := l.createSchemaByApp
+	run := step.createSchemaByApp
 	if manifest.HasMigration(l.Target.Schema) {
-		run = l.migrate
+		run = step.migrate
 	}
 	if err := run(ctx, session.DatabaseName(), logs, services); err != nil {
-		return l.withTLSAdvice(err)
+		return step.withTLSAdvice(err)
 	}
 	return awaitOtherConnectionsClosed(ctx, session)
 }
 
 // migrate runs the migration command. Unless it is isolated or may need TLS, the command connects to PostgreSQL without a proxy,
 // because no trial has begun.
-func (l *Launcher) migrate(ctx context.Context, database, logs string, services *sideServices) (err error) {
+func (step *schemaStep) migrate(ctx context.Context, database, logs string, services *sideServices) (err error) {
+	l := step.launcher
 	c := l.Target.Schema.Command()
 	addr := l.Stack.Database.Addr()
 	if l.Target.Isolate {
@@ -89,7 +99,7 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string, services 
 	} else if l.Target.TLS {
 		board := l.NewBoard(wire.Options{Log: l.Log})
 		defer func() { err = errors.Join(err, board.Close()) }()
-		if addr, err = board.Link(faults.App.Instance(0).To(faults.Postgres), addr, l.migrationCodec(database)); err != nil {
+		if addr, err = board.Link(faults.App.Instance(0).To(faults.Postgres), addr, step.migrationCodec(database)); err != nil {
 			return err
 		}
 	}
@@ -97,7 +107,7 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string, services 
 	if err != nil {
 		return err
 	}
-	a := manifest.Addresses{Database: l.databaseAddress(database, addr), Data: l.dataDir(), TLS: l.provideTrustFiles(nil, image)}
+	a := manifest.Addresses{Database: l.databaseAddress(database, addr), Data: l.Files.dataDir, TLS: l.trust.provideFiles(nil, image)}
 	if a.Services, err = services.addressesFor(nil); err != nil {
 		return err
 	}
@@ -116,15 +126,16 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string, services 
 		s.Argv = image.command(s.Argv)
 	}
 	if s.Env = withTrust(s.Env, a.TLS); l.Target.Isolate {
-		return l.migrateInIsolation(ctx, a, s, image, services)
+		return step.migrateInIsolation(ctx, a, s, image, services)
 	}
 	return runCommand(ctx, StageSchema, s, migrationTimeout)
 }
 
 // createSchemaByApp starts the app, waits until it is ready, and stops it. Anything that the app publishes
 // meanwhile goes to a stream that no trial reads.
-func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string, services *sideServices) (err error) {
-	stream, err := l.Stack.Broker.NewStream(ctx, l.BrokerLayout())
+func (step *schemaStep) createSchemaByApp(ctx context.Context, database, logs string, services *sideServices) (err error) {
+	l := step.launcher
+	stream, err := l.Stack.Broker.NewStream(ctx, BrokerLayout(l.Target))
 	if err != nil {
 		return fmt.Errorf("make a stream for the app that makes the schema: %w", err)
 	}

@@ -17,7 +17,8 @@ import (
 )
 
 // applySchemaFiles applies the target's schema files, and notes the replication slots that they create.
-func (l *Launcher) applySchemaFiles(ctx context.Context, session database.Session) error {
+func (step *schemaStep) applySchemaFiles(ctx context.Context, session database.Session) error {
+	l := step.launcher
 	var files []io.Reader
 	for i := range l.Target.SchemaSQL {
 		file, err := openSchemaFile(l.Target, i)
@@ -29,17 +30,17 @@ func (l *Launcher) applySchemaFiles(ctx context.Context, session database.Sessio
 	}
 	err := session.ApplySchemaFiles(ctx, files)
 	if wrong, ok := errors.AsType[*database.SchemaError](err); ok {
-		return schemaFileError(l.Target, wrong.File, l.problemOfSchemaFile(wrong))
+		return schemaFileError(l.Target, wrong.File, step.problemOfSchemaFile(wrong))
 	}
 	if lister, ok := session.(database.SlotLister); ok && err == nil {
-		l.schemaSlots, err = lister.ListLogicalSlots(ctx)
+		step.slots, err = lister.ListLogicalSlots(ctx)
 	}
 	return err
 }
 
 // HasDumpOnDisk reports whether a schema file is large, or an archive.
-func (l *Launcher) HasDumpOnDisk() bool {
-	return slices.ContainsFunc(l.Target.SchemaSQL, sqlfile.IsReference)
+func HasDumpOnDisk(t targets.Target) bool {
+	return slices.ContainsFunc(t.SchemaSQL, sqlfile.IsReference)
 }
 
 func openSchemaFile(t targets.Target, i int) (io.ReadCloser, error) {
@@ -50,19 +51,22 @@ func openSchemaFile(t targets.Target, i int) (io.ReadCloser, error) {
 }
 
 // problemOfSchemaFile replaces the server's complaint if the file was never meant for such a server.
-func (l *Launcher) problemOfSchemaFile(wrong *database.SchemaError) sqlfile.Problem {
-	file, err := openSchemaFile(l.Target, wrong.File)
+func (step *schemaStep) problemOfSchemaFile(wrong *database.SchemaError) sqlfile.Problem {
+	file, err := openSchemaFile(step.launcher.Target, wrong.File)
 	if err != nil {
 		return wrong.Problem
 	}
 	defer func() { _ = file.Close() }() // nothing was written
 	head, _ := io.ReadAll(io.LimitReader(file, sqlfile.HeadSize))
-	return sqlfile.ExplainByHead(wrong.Problem, head, l.Stack.Database.Descriptor())
+	return sqlfile.ExplainByHead(wrong.Problem, head, step.launcher.Stack.Database.Descriptor())
 }
 
-// CreateSchemaSlots gives a trial's database the replication slots that the schema files create.
-func (l *Launcher) CreateSchemaSlots(ctx context.Context, db database.Database) error {
-	for _, slot := range l.schemaSlots {
+// SchemaSlots are the replication slots that the schema files create.
+type SchemaSlots []database.LogicalSlot
+
+// CreateIn gives them to a trial's database.
+func (slots SchemaSlots) CreateIn(ctx context.Context, db database.Database) error {
+	for _, slot := range slots {
 		err := db.(database.Slotted).CreateSlot(ctx, slot)
 		if errors.Is(err, database.ErrSlotExists) {
 			return &TargetError{Stage: StageSchema, What: "another database of the server has the schema's replication slot " + slot.Name,

@@ -24,20 +24,21 @@ type SharedSchema struct {
 	files savedVolumes
 }
 
-// createSharedSchema is [Launcher.createSchema] for the main database.
-func (l *Launcher) createSharedSchema(ctx context.Context, session database.Session) (err error) {
+// createSharedSchema is [schemaStep.createSchema] for the main database.
+func (step *schemaStep) createSharedSchema(ctx context.Context, session database.Session) (err error) {
+	l := step.launcher
 	shared, name := l.SharedSchema, session.DatabaseName()
-	if shared == nil || !l.hasSchemaProgram() {
-		return l.createSchema(ctx, session)
+	if shared == nil || !hasSchemaProgram(l.Target) {
+		return step.createSchema(ctx, session)
 	}
 	isFirst := false
 	shared.first.Do(func() {
 		begin := time.Now()
-		isFirst, err = true, l.createSchema(ctx, session)
+		isFirst, err = true, step.createSchema(ctx, session)
 		if err != nil || time.Since(begin) < SlowSchemaTime {
 			return
 		}
-		if err := shared.keep(ctx, l, name); err != nil {
+		if err := shared.keep(ctx, step, name); err != nil {
 			l.Log.Debug("each job runs the schema step", "why", err)
 		}
 	})
@@ -46,32 +47,33 @@ func (l *Launcher) createSharedSchema(ctx context.Context, session database.Sess
 	}
 	if shared.dump != nil {
 		if err = l.Stack.Database.Restore(ctx, name, shared.dump); err == nil {
-			l.schemaSlots = shared.slots
-			return l.overlays.restoreUnlessHeld(nil, shared.files, nil)
+			step.slots = shared.slots
+			return l.Files.overlays.restoreUnlessHeld(nil, shared.files, nil)
 		}
 		l.Log.Debug("this job runs the schema step again", "why", err)
 	}
-	return l.createSchema(ctx, session)
+	return step.createSchema(ctx, session)
 }
 
-func (shared *SharedSchema) keep(ctx context.Context, l *Launcher, databaseName string) (err error) {
-	if shared.files, err = l.filesForOtherJobs(); err != nil {
+func (shared *SharedSchema) keep(ctx context.Context, step *schemaStep, databaseName string) (err error) {
+	l := step.launcher
+	if shared.files, err = l.Files.filesForOtherJobs(); err != nil {
 		return err
 	}
 	dump, err := l.Stack.Database.Dump(ctx, databaseName, filepath.Join(l.ConfigFilesDir, "schema.sql"))
 	if err == nil {
-		shared.dump, shared.slots = dump, l.schemaSlots
+		shared.dump, shared.slots = dump, step.slots
 	}
 	return err
 }
 
 // DumpAsSchema returns a schema step that has already run, and whose result is the database as it is now.
 func (l *Launcher) DumpAsSchema(ctx context.Context, name string) (_ *SharedSchema, err error) {
-	if l.hasSchemaProgram() || l.HasDumpOnDisk() {
+	if hasSchemaProgram(l.Target) || HasDumpOnDisk(l.Target) {
 		return nil, errors.New("the target has a migration or a large dump")
 	}
 	shared := &SharedSchema{}
-	if shared.files, err = l.filesForOtherJobs(); err != nil {
+	if shared.files, err = l.Files.filesForOtherJobs(); err != nil {
 		return nil, err
 	}
 	shared.first.Do(func() {

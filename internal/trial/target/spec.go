@@ -27,7 +27,7 @@ func (l *Launcher) instanceAddresses(id faults.Instance, database, databaseAddr,
 	host, port, _ := net.SplitHostPort(brokerAddr)
 	b := stream.Address(brokerAddr)
 	return manifest.Addresses{
-		Instance: id.String(), Database: l.databaseAddress(database, databaseAddr), Topic: stream.Topic(), Stream: stream.Name(), Data: l.dataDir(),
+		Instance: id.String(), Database: l.databaseAddress(database, databaseAddr), Topic: stream.Topic(), Stream: stream.Name(), Data: l.Files.dataDir,
 		Broker: manifest.BrokerAddress{URL: b.URL, Addr: brokerAddr, Host: host, Port: port, User: b.User, Password: b.Password},
 	}
 }
@@ -47,7 +47,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	in.isScheduled = in.ID.Is(faults.Relay) && l.Target.Relay.Every > 0
 	builtin, settings := l.builtinRole(in.ID)
 	if in.IsBuiltin = builtin != ""; !in.IsBuiltin {
-		in.Addresses.TLS = l.provideTrustFiles(in.container, in.image)
+		in.Addresses.TLS = l.trust.provideFiles(in.container, in.image)
 		if err := l.assignPortAndFiles(in, p.Files, filesDir); err != nil {
 			return err
 		}
@@ -130,7 +130,7 @@ func (l *Launcher) builtinRole(id faults.Instance) (name string, settings any) {
 	case id.Is(faults.App) && len(l.Target.App.SQL) > 0:
 		return roles.SQLApp, roles.SQLSettingsOf(l.Target.Manifest)
 	case id.Is(faults.Consumer) && !manifest.HasOwnConsumer(l.Target.Manifest):
-		return roles.Consumer, roles.ConsumerSettings{Event: l.Target.EventWithAbsolutePaths(), Queues: l.BrokerLayout().Queues}
+		return roles.Consumer, roles.ConsumerSettings{Event: l.Target.EventWithAbsolutePaths(), Queues: BrokerLayout(l.Target).Queues}
 	}
 	return "", nil
 }

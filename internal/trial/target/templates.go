@@ -11,8 +11,9 @@ import (
 )
 
 // createTemplates creates the template of the main database, and one for each consumer that has a database of its own.
-func (l *Launcher) createTemplates(ctx context.Context) error {
-	if err := l.createMainTemplate(ctx); err != nil {
+func (step *schemaStep) createTemplates(ctx context.Context) error {
+	l := step.launcher
+	if err := step.createMainTemplate(ctx); err != nil {
 		return err
 	}
 	for _, c := range manifest.ConsumersOf(l.Target.Manifest) {
@@ -22,7 +23,7 @@ func (l *Launcher) createTemplates(ctx context.Context) error {
 		own := *l
 		own.Target.Schema, own.Target.SchemaSQL = manifest.SchemaOf(l.Target, c.Key)
 		own.LogsDir = filepath.Join(l.LogsDir, c.Key)
-		err := l.Stack.Database.AddTemplate(ctx, c.Key, own.createSchema)
+		err := l.Stack.Database.AddTemplate(ctx, c.Key, (&schemaStep{launcher: &own}).createSchema)
 		if failed, ok := errors.AsType[*TargetError](err); ok && failed.Stage == StageSchema {
 			failed.DatabaseOwner = c.Key
 			failed.What, failed.Mend = c.Key+".database: "+failed.What, strings.ReplaceAll(failed.Mend, "schema.run", c.SchemaKey()+".run")
@@ -35,11 +36,12 @@ func (l *Launcher) createTemplates(ctx context.Context) error {
 }
 
 // createMainTemplate loads a large dump only once on a server, however often init changes the rest of the manifest.
-func (l *Launcher) createMainTemplate(ctx context.Context) (err error) {
+func (step *schemaStep) createMainTemplate(ctx context.Context) (err error) {
+	l := step.launcher
 	keeper, canKeep := l.Stack.Database.(database.BaseKeeper)
-	if !canKeep || !l.HasDumpOnDisk() {
-		return l.Stack.Database.SetTemplate(ctx, l.createSharedSchema)
+	if !canKeep || !HasDumpOnDisk(l.Target) {
+		return l.Stack.Database.SetTemplate(ctx, step.createSharedSchema)
 	}
-	l.schemaSlots, err = keeper.SetTemplateOnBase(ctx, strings.Join(l.Target.SchemaSQL, "\x00"), l.applySchemaFiles, l.completeSchema)
+	step.slots, err = keeper.SetTemplateOnBase(ctx, strings.Join(l.Target.SchemaSQL, "\x00"), step.applySchemaFiles, step.completeSchema)
 	return err
 }

@@ -13,43 +13,50 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // containerTrustDir is where a container has the authority's certificate.
 const containerTrustDir = "/outboxtest-tls"
 
-// prepareTLS makes the authority, if the manifest asks for TLS.
-func (l *Launcher) prepareTLS() (err error) {
-	if !l.Target.TLS {
-		return nil
+// trust is the authority of a job's proxies, with the folder of its certificate. It is nil unless the manifest asks for TLS.
+type trust struct {
+	authority *authority.Authority
+	dir       string
+}
+
+func newTrust(t targets.Target, jobDir string) (*trust, error) {
+	if !t.TLS {
+		return nil, nil
 	}
-	if l.authority, err = authority.New(); err != nil {
-		return err
+	issuer, err := authority.New()
+	if err != nil {
+		return nil, err
 	}
-	l.trustDir = filepath.Join(l.ConfigFilesDir, "tls-"+rand.Text()[:8]) // the job of another target may share that folder
-	return instanceFiles{dir: l.trustDir, contentByPath: l.authority.Files()}.write()
+	dir := filepath.Join(jobDir, "tls-"+rand.Text()[:8]) // the job of another target may share that folder
+	return &trust{issuer, dir}, instanceFiles{dir: dir, contentByPath: issuer.Files()}.write()
 }
 
 // NewBoard returns a board whose proxies offer TLS if the manifest asks for it.
 func (l *Launcher) NewBoard(o wire.Options) *wire.Board {
-	if l.authority != nil {
-		o.IssueCertificate = l.authority.Issue
+	if l.trust != nil {
+		o.IssueCertificate = l.trust.authority.Issue
 	}
 	return wire.New(o)
 }
 
-// provideTrustFiles returns where a process finds the authority's certificate. The container and the image may be nil.
-func (l *Launcher) provideTrustFiles(c *container, image *imageProcess) manifest.TrustFiles {
-	if l.authority == nil {
+// provideFiles returns where a process finds the authority's certificate. The container and the image may be nil.
+func (t *trust) provideFiles(c *container, image *imageProcess) manifest.TrustFiles {
+	if t == nil {
 		return manifest.TrustFiles{}
 	}
-	dir := l.trustDir
+	dir := t.dir
 	if c != nil {
-		dir, c.trustFiles = containerTrustDir, instanceFiles{dir: containerTrustDir, contentByPath: l.authority.Files()}
+		dir, c.trustFiles = containerTrustDir, instanceFiles{dir: containerTrustDir, contentByPath: t.authority.Files()}
 	}
 	if image != nil {
 		dir = containerTrustDir
-		image.addFiles(instanceFiles{dir: dir, contentByPath: l.authority.Files()})
+		image.addFiles(instanceFiles{dir: dir, contentByPath: t.authority.Files()})
 	}
 	return manifest.TrustFiles{CAFile: path.Join(dir, authority.PEMFile), TrustStore: path.Join(dir, authority.JavaStoreFile)}
 }
@@ -62,11 +69,11 @@ func withTrust(env []string, files manifest.TrustFiles) []string {
 }
 
 // migrationCodec returns nil unless the proxy has to know the protocol, to offer TLS in it.
-func (l *Launcher) migrationCodec(database string) wire.Protocol {
-	if !l.Target.TLS {
+func (step *schemaStep) migrationCodec(database string) wire.Protocol {
+	if !step.launcher.Target.TLS {
 		return nil
 	}
-	return func() frame.Conversation { return l.Engine().NewCodec(database) }
+	return func() frame.Conversation { return step.launcher.Engine().NewCodec(database) }
 }
 
 // tlsOffer returns the value of [isolate.Routes.OfferTLS].
@@ -78,9 +85,9 @@ func (s *isolation) tlsOffer() func(*net.TCPConn, string) isolate.TLSClient {
 }
 
 // withTLSAdvice gives a fix to the error of a program that makes the schema. It has no history, so only its log can tell.
-func (l *Launcher) withTLSAdvice(err error) error {
+func (step *schemaStep) withTLSAdvice(err error) error {
 	if failed, ok := errors.AsType[*TargetError](err); ok && failed.Mend == "" {
-		failed.Mend = diagnosis.AdviceForLoggedTLSError(failed.Cause, l.Target.TLS)
+		failed.Mend = diagnosis.AdviceForLoggedTLSError(failed.Cause, step.launcher.Target.TLS)
 	}
 	return err
 }
