@@ -12,6 +12,9 @@ import (
 // PipedOrder stands for the order of an app that [HasPipedApp], which has no request.
 func PipedOrder() Request { return Request{Run: []string{OperationPlace}} }
 
+// IsPipedOrder reports whether the request is a [PipedOrder].
+func IsPipedOrder(r Request) bool { return slices.Equal(r.Run, PipedOrder().Run) }
+
 // HasPipedApp reports whether the app reads its orders from its standard input. The app that runs [App.SQL] does so too.
 func HasPipedApp(m Manifest) bool { return m.App.Stdio || len(m.App.SQL) > 0 }
 
@@ -24,9 +27,17 @@ func MissingQueries(m Manifest) []string {
 	for _, name := range OperationsWithoutQuery(m) {
 		keys = append(keys, OperationKey(name)+".changes")
 	}
+	for _, key := range ConsumersWithoutQuery(m) {
+		keys = append(keys, key+".effects")
+	}
+	return keys
+}
+
+// ConsumersWithoutQuery returns the keys of those of which the manifest does not say what they owe.
+func ConsumersWithoutQuery(m Manifest) (keys []string) {
 	for _, c := range ConsumersOf(m) {
 		if c.lacksQuery() {
-			keys = append(keys, c.Key+".effects")
+			keys = append(keys, c.Key)
 		}
 	}
 	return keys

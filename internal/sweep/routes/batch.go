@@ -135,11 +135,4 @@ func (f *finder) tryBatch(ctx context.Context, job lessonJob, members []*lesson)
 	return &trial.Route{Route: r, State: first.stateAtRest, Logins: first.logins}, nil
 }
 
-func errorUnlessOfTarget(ctx context.Context, err error) error {
-	if describeTargetError(ctx, err) != "" {
-		return nil
-	}
-	return err
-}
-
 func sortedSet(lines []string) []string { return slices.Compact(slices.Sorted(slices.Values(lines))) }

@@ -1,7 +1,6 @@
 package routes
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -17,9 +16,9 @@ func OfOrder(t manifest.Target) (_ manifest.Target, note string, _ error) {
 	if len(missing) == 0 {
 		return t, "", nil
 	}
-	what := "the manifest leaves out " + strings.Join(missing, ", ")
+	keys := strings.Join(missing, ", ")
 	if why := whyNoRoutes(t.Manifest); why != "" {
-		return t, "", &target.TargetError{Stage: target.StageManifest, What: what + ", and " + why, Mend: "write the missing keys, and check them with outboxtest doctor"}
+		return t, "", &target.TargetError{Stage: target.StageManifest, What: "the manifest leaves out " + keys + ", and " + why, Mend: "write the missing keys, and check them with outboxtest doctor"}
 	}
 	var requests manifest.Requests
 	if t.Requests != nil {
@@ -32,7 +31,7 @@ func OfOrder(t manifest.Target) (_ manifest.Target, note string, _ error) {
 		t.Manifest, note = manifest.WithOnlyRoutes(t.Manifest), "so its requests were tested as routes, which use none of its queries and rules"
 	}
 	t.Requests = &requests
-	return t, "T" + what[1:] + ", " + note + ".", nil
+	return t, "The manifest leaves out " + keys + ", " + note + ".", nil
 }
 
 func whyNoRoutes(m manifest.Manifest) string {
@@ -52,12 +51,14 @@ func whyNoRoutes(m manifest.Manifest) string {
 }
 
 func operationsAsRoutes(m manifest.Manifest) []string {
-	hasUnjudgedConsumer := len(manifest.MissingQueries(m)) > len(manifest.OperationsWithoutQuery(m))
-	if hasUnjudgedConsumer || !manifest.CanJudgeOrder(m) {
+	if len(manifest.ConsumersWithoutQuery(m)) > 0 || !manifest.CanJudgeOrder(m) {
 		return m.OperationNames()
 	}
 	judged := manifest.WithJudgedOrders(m).Operations
-	return slices.DeleteFunc(m.OperationNames(), func(name string) bool { return slices.Contains(slices.Collect(maps.Keys(judged)), name) })
+	return slices.DeleteFunc(m.OperationNames(), func(name string) bool {
+		_, isJudged := judged[name]
+		return isJudged
+	})
 }
 
 // requestsOfOrders gives each operation an order of its own, because one operation may rule out another.

@@ -221,7 +221,11 @@ func (f *finder) add(name string, l *lesson) {
 
 // addSilent takes a request without an output. What it does in the outbox of another route may show that it should have one.
 func (f *finder) addSilent(name string, l *lesson, r *route.Route) {
-	for _, other := range lists.Keep(f.lessons, func(other *lesson) bool { return other.hasWorked() && !other.isSilent() && len(r.LeftOut) == 0 }) {
+	var others []*lesson
+	if len(r.LeftOut) == 0 {
+		others = lists.Keep(f.lessons, func(other *lesson) bool { return other.hasWorked() && !other.isSilent() })
+	}
+	for _, other := range others {
 		if other.learned.EndsRowOtherwise(l.Lesson) {
 			why := fmt.Sprintf("nothing has followed from its row in %s, which has not ended as those of %s do; if that is intended, write owes: [] for this route",
 				strings.Join(other.learned.Outbox, " or "), other.Name)
