@@ -65,6 +65,8 @@ func (e Entry) hadVaguerCauseOf(s report.Sighting) bool {
 		return e.Cause == "gave-up-after-error" || e.Cause == "ack-before-effect"
 	case "marked-before-handover":
 		return slices.Contains([]string{"marked-before-publish", "marked-without-ack", "one-mark-for-all-destinations", "deleted-unpublished"}, e.Cause)
+	case "marked-before-call":
+		return e.Cause == "call-given-up" && e.listsFault(s.Fault)
 	case "job-ends-without-event":
 		return e.Cause == "no-outbox-row"
 	case "given-up-at-shutdown": // a worker that gives up after every error also does so after an interruption

@@ -55,7 +55,11 @@ func (c callChecks) gaveUpCall() bool {
 
 func (c callChecks) wasMarkedBeforeCall() bool {
 	answer := c.lastSettlement()
-	if answer == nil || !c.isLastDeliveryAcked() || c.hasCallFailedBefore(answer) {
+	if answer == nil || !c.isLastDeliveryAcked() {
+		return false
+	}
+	// An outage hides whether the consumer has dialed again. One that kept the message after the first failure does not ignore errors.
+	if isTakenForDuplicate := len(c.deliveries) == 2 && c.foundDedupRecord(); c.hasCallFailedBefore(answer) && !isTakenForDuplicate {
 		return false
 	}
 	return c.trace.anyCommit(func(tx history.Transaction) bool {

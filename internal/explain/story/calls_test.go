@@ -17,3 +17,13 @@ func TestOnlyAFailureAtItsOwnDestinationExplainsAMissingCall(t *testing.T) {
 		}
 	}
 }
+
+func TestAConsumerThatKeepsItsMessageAndThenFindsItsMarkHasNotGivenUp(t *testing.T) {
+	for second, want := range map[string]string{"insert inbox idle": "marked-before-call", "select orders": "call-given-up"} {
+		s := newScript().place("o1").publish("o1", "").deliver("o1").commit(consumerDB, "o1", "insert inbox")
+		s.fault(faults.Cut, "consumer.0/destinations.hook").settle("nack").deliver("o1").ask(consumerDB, second, "").settle("ack")
+		s.events[0].Trial.Called = []history.Destination{{Server: faults.DestinationNamed("hook")}}
+		s.read(history.Ledger{Name: history.LedgerApplied, Applied: []history.Effect{{EventID: "eo1", Consumer: "billing", MissingCall: "call hook"}}})
+		expect(t, second, s.tellLostEffect(history.Backlog{}), want)
+	}
+}
