@@ -21,6 +21,8 @@ type step struct {
 	program faults.Role
 	rows    []outboxrow.Change
 	sent    *event
+	// mayBeOfGuest marks a call or a mail of a process that has got a message before, and so may have a consumer inside.
+	mayBeOfGuest bool
 	// owners are the indexes of the requests from which it has most likely followed. It is empty if no value shows that.
 	owners []int
 	// isOfEachOwner is true for a relay's claim or mark of a whole batch.
@@ -61,8 +63,13 @@ func (p Pass) steps() (all []step) {
 			all = append(all, step{at: c.At, program: cmp.Or(c.Program, faults.App), rows: c.Changes, outbox: outbox})
 		}
 	}
+	firstDeliveryByProgram := map[faults.Role]time.Duration{}
+	for _, m := range slices.Backward(p.Delivered) {
+		firstDeliveryByProgram[m.Program] = m.At
+	}
 	for _, e := range eventsIn(p.Sent...) {
-		all = append(all, step{at: e.At, program: e.Program, sent: &e})
+		got, hasGot := firstDeliveryByProgram[e.Program]
+		all = append(all, step{at: e.At, program: e.Program, sent: &e, mayBeOfGuest: hasGot && got < e.At && e.Destination.isFinal()})
 	}
 	all = lists.Keep(all, func(s step) bool { return s.at >= p.Requests[0].SentAt })
 	slices.SortStableFunc(all, func(a, b step) int { return cmp.Compare(a.at, b.at) })
@@ -212,7 +219,8 @@ func (s Steps) String() string {
 // A sweeper may repair what it leaves, so only a trial can tell.
 func (s Steps) Suspect() string {
 	for i, next := range s.list {
-		if next.sent == nil || next.sent.isCallOfConsumer() {
+		isEffectOfGuest := next.mayBeOfGuest && slices.ContainsFunc(s.list[:i], func(x step) bool { return x.sent != nil && !x.sent.Destination.isFinal() })
+		if next.sent == nil || next.sent.isCallOfConsumer() || isEffectOfGuest {
 			continue
 		}
 		if suspect := s.suspectAround(s.list[:i], next, s.list[i+1:]); suspect != "" {

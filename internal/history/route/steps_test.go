@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
 const placedBody = `{"type":"order.placed","order":"1001"}`
@@ -41,6 +42,15 @@ func TestOnlyARiskyOrderOfStepsIsASuspect(t *testing.T) {
 		if steps := pass.StepsByRequest()[0]; steps.Suspect() != c.want {
 			t.Errorf("%s has the suspect %q, want %q", steps, steps.Suspect(), c.want)
 		}
+	}
+}
+
+func TestTheMailOfAConsumerInTheAppIsNoSuspect(t *testing.T) {
+	mail := Message{Program: faults.App, At: 30, Destination: Destination{Name: "smtp", Kind: brokers.SMTP}, Body: []byte(placedBody)}
+	for want, delivered := range map[string][]Message{"": {sentByApp(25)}, "marks, then mails": nil} {
+		pass := Pass{Sent: []Message{sentByApp(20), mail}, Delivered: delivered, Requests: []PlayedRequest{{Call: Call{AnsweredAt: 10}}}}
+		pass.Commits = []Commit{commitOf(1, faults.App, newOrderRow, newOutboxRow), commitOf(22, faults.App, markedRow)}
+		wantEqual(t, want, pass.StepsByRequest()[0].Suspect(), want)
 	}
 }
 
