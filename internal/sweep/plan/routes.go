@@ -173,7 +173,8 @@ func (d *cellBuilder) markCellsThatMayNotRecur(cells []Cell) {
 func (d *cellBuilder) addQuickCellsOfRoute(ofRequest, later history.Exchanges) {
 	for _, e := range slices.Concat(ofRequest, later) {
 		isOfRequest := slices.Contains(ofRequest, e)
-		if makesLastingChange(e) && (isOfRequest || e.Role() == faults.Consumer) {
+		isSentByRelay := e.IsPublish() && !isOfRequest && e.Role() != faults.Consumer // its code is that of all routes
+		if makesLastingChange(e) && !isSentByRelay {
 			d.addQuickKill(e)
 		}
 		if e.IsPublish() || makesLastingChange(e) && !isOfRequest {
