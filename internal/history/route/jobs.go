@@ -1,6 +1,7 @@
 package route
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -11,7 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-// A job in a queue of the database sends no message. This file takes the rows that its worker commits for the outputs of the route.
+// A job in a queue of the database need not send a message. This file takes the rows that its worker commits for the outputs of the route.
 
 // LearnJobs is [Learn] for the rows that the request's jobs owe. The route has no outputs if there are none.
 func LearnJobs(l Lesson, entry manifest.Route) (*Route, error) {
@@ -19,6 +20,10 @@ func LearnJobs(l Lesson, entry manifest.Route) (*Route, error) {
 	d.writes = beforeFirstClaim(d.writes)
 	d.outboxRowsOf(ofMessages.addOutputs(l.ownEvents(d.writes), l.Commits), l.Calls[0])
 	jobs := lists.Keep(d.writes, func(w write) bool { return l.isJob(w) && !d.isTaken[w.position] })
+	hasOnlySenders := len(jobs) == 0 && slices.ContainsFunc(d.writes, l.isJob)
+	if hasOnlySenders {
+		jobs = lists.Keep(d.writes, l.isJob)
+	}
 	for _, job := range jobs {
 		d.outbox = lists.AppendNew(d.outbox, job.Table)
 	}
@@ -38,6 +43,9 @@ func LearnJobs(l Lesson, entry manifest.Route) (*Route, error) {
 	}
 	last := d.writes[len(d.writes)-1].commit
 	effects := r.effectsOfJobs(l, d.keysOfMessages(), func(commit int) bool { return commit > last })
+	if hasOnlySenders {
+		effects = r.withoutRecordsOfSending(effects, l, d, entry)
+	}
 	if len(jobs) == 0 && !slices.ContainsFunc(effects, d.isBeyondMark) { // a sender whose mails are turned off still marks its rows
 		return r, nil
 	}
@@ -57,6 +65,37 @@ func LearnJobs(l Lesson, entry manifest.Route) (*Route, error) {
 		r.addJobEffect(name, e)
 	}
 	return r, nil
+}
+
+// withoutRecordsOfSending takes the effects of a job that also sends a message. Such a job may rightly keep a row for each attempt, so
+// only the manifest makes an effect due that could be one.
+func (r *Route) withoutRecordsOfSending(effects []manifest.Effect, l Lesson, d *decider, entry manifest.Route) (owed []manifest.Effect) {
+	var subjects []string
+	for _, w := range lists.Keep(d.writes, func(w write) bool { return !slices.Contains(d.outbox, w.Table) }) {
+		subjects = append(subjects, keysOf(w.Change)...)
+	}
+	for _, e := range effects {
+		if line := manifest.OwedByJob(e); slices.Contains(entry.Owes, line) || l.isDoneBeforeSending(e.Table, subjects) {
+			owed = append(owed, e)
+		} else {
+			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("%q, which may record each attempt to send", line))
+		}
+	}
+	return owed
+}
+
+// isDoneBeforeSending reports whether a job has changed the table only before its first message, and has named one of the subjects there.
+func (l Lesson) isDoneBeforeSending(table string, subjects []string) (namesSubject bool) {
+	sent := lists.Keep(eventsIn(l.Sent...), func(e event) bool { return !e.isSentBy(l.Calls[0]) })
+	for _, c := range lists.Keep(l.Commits, func(c Commit) bool { return !l.isDuringRequest(c) }) {
+		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return row.Table == table }) {
+			if len(sent) == 0 || c.At >= sent[0].At {
+				return false
+			}
+			namesSubject = namesSubject || slices.ContainsFunc(row.Row, func(c outboxrow.Column) bool { return slices.Contains(subjects, c.Value) })
+		}
+	}
+	return namesSubject
 }
 
 func (d *decider) isBeyondMark(e manifest.Effect) bool {

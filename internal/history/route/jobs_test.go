@@ -46,6 +46,34 @@ func TestAJobOwesTheRowsOfItsWorker(t *testing.T) {
 	}
 }
 
+func TestAJobThatSendsOwesTheRowsThatCannotRecordItsAttempt(t *testing.T) {
+	const payload, line = `{"type":"bill","order":1001}`, "job insert invoices"
+	for _, c := range []struct {
+		name, column, value string
+		sentAt              time.Duration
+		listed              []string
+		want                string
+	}{
+		{"before the message", "order_id", "1001", 25, nil, "[job insert invoices] 0"},
+		{"after the message", "order_id", "1001", 15, nil, "[] 1"},
+		{"after the message, and listed", "order_id", "1001", 15, []string{line}, "[job insert invoices] 0"},
+		{"about nothing", "worker", "w1", 25, nil, "[] 1"},
+		{"about the job", "job_id", "2001", 25, nil, "[] 0"},
+	} {
+		l := Lesson{Sent: []Message{messageOf(c.sentAt, payload)}, Calls: []Call{{Token: "o1", AnsweredAt: 10}}}
+		l.Commits = []Commit{
+			commitOf(1, faults.App, rowOf(outboxrow.Insert, "orders", "1001"), rowOf(outboxrow.Insert, "jobs", "2001", "args", payload)),
+			commitOf(20, faults.Relay, rowOf(outboxrow.Insert, "invoices", "3001", c.column, c.value)),
+			commitOf(30, faults.Relay, rowOf(outboxrow.Delete, "jobs", "2001")),
+		}
+		r, err := LearnJobs(withBackground(l), manifest.Route{Owes: c.listed})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantEqual(t, c.name, fmt.Sprint(r.Entry().Owes, len(r.LeftOut)), c.want)
+	}
+}
+
 func TestAMarkAloneIsNoWorkOfAJob(t *testing.T) {
 	mark := rowOf(outboxrow.Update, "flips", "1001", "state", "done")
 	for want, work := range map[int][]outboxrow.Change{0: {mark}, 2: {mark, rowOf(outboxrow.Insert, "bills", "3001", "flip_id", "1001")}} {

@@ -35,8 +35,8 @@ type lesson struct {
 	// ofJobs is the same lesson about the rows of the request's jobs, or nil. That one has isOfJobs.
 	ofJobs   *lesson
 	isOfJobs bool
-	// leftOutOfJobs is [route.Route.LeftOut] for jobs that owe nothing.
-	leftOutOfJobs []string
+	// ofSilentJobs takes the place of ofJobs if the jobs owe nothing, unless the manifest says otherwise.
+	ofSilentJobs *lesson
 	// isUrgent is [trial.Options.IsUrgent]. mayHaveExpired means that the second copy of a request with a key was turned away.
 	isUrgent, mayHaveExpired bool
 }
@@ -167,16 +167,23 @@ func (l *lesson) learn() error {
 		return err
 	}
 	ofJobs := *l
-	ofJobs.isOfJobs, ofJobs.ofJobs, l.ofJobs = true, nil, nil
+	ofJobs.isOfJobs, ofJobs.ofJobs, ofJobs.ofSilentJobs, l.ofJobs, l.ofSilentJobs = true, nil, nil, nil, nil
 	if err := ofJobs.learn(); err != nil {
 		return err
 	}
 	if ofJobs.isSilent() {
-		l.leftOutOfJobs = ofJobs.learned.LeftOut
+		l.ofSilentJobs = &ofJobs
 	} else {
 		l.ofJobs = &ofJobs
 	}
 	return nil
+}
+
+func (l *lesson) leftOutOfJobs() []string {
+	if l.ofSilentJobs == nil {
+		return nil
+	}
+	return l.ofSilentJobs.learned.LeftOut
 }
 
 func (l *lesson) isSuspect() bool {

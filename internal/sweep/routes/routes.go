@@ -238,7 +238,7 @@ func (f *finder) addSilent(name string, l *lesson, r *route.Route) {
 			return
 		}
 	}
-	switch leftOut := slices.Concat(r.LeftOut, l.leftOutOfJobs); {
+	switch leftOut := slices.Concat(r.LeftOut, l.leftOutOfJobs()); {
 	case len(leftOut) > 0:
 		f.found.Notes = append(f.found.Notes, name+" is not tested, because it has only "+leftOut[0]+".")
 	case name == l.Name && !l.IsRead:
@@ -248,6 +248,9 @@ func (f *finder) addSilent(name string, l *lesson, r *route.Route) {
 
 func (f *finder) addJudged(name string, l *lesson, r *route.Route) {
 	r.Name, r.Request, r.PromisesCommit, r.Companions, r.While = name, l.request, l.promisesCommit, l.companions, l.while
+	if !f.listsJobsOf(l) {
+		r.LeftOut = append(r.LeftOut, l.leftOutOfJobs()...)
+	}
 	if r.Doubt != "" {
 		f.found.Doubts = append(f.found.Doubts, name+" "+r.Doubt)
 	}

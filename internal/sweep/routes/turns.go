@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
@@ -53,7 +54,7 @@ func (f *finder) takeAll(ctx context.Context, first lessonJob, isWanted func(*sa
 	keepLessons := func() {
 		f.lessons = nil
 		for _, l := range lists.Keep(f.lessonBySample, isTaken) {
-			f.lessons = append(f.lessons, lists.Keep([]*lesson{l, l.ofJobs}, isTaken)...)
+			f.lessons = append(f.lessons, lists.Keep([]*lesson{l, f.lessonOfJobs(l)}, isTaken)...)
 		}
 	}
 	keepLessons()
@@ -91,6 +92,23 @@ func (f *finder) takeAll(ctx context.Context, first lessonJob, isWanted func(*sa
 	return f.run.OnJobs(ctx, len(turns), func(ctx context.Context, job sweep.RequestObserver, n int) error {
 		return take(ctx, job, turns[n], usual)
 	})
+}
+
+// lessonOfJobs returns nil unless the request's jobs have a route of their own.
+func (f *finder) lessonOfJobs(l *lesson) *lesson {
+	if len(l.leftOutOfJobs()) > 0 && !l.isSilent() && f.listsJobsOf(l) {
+		return l.ofSilentJobs
+	}
+	return l.ofJobs
+}
+
+func (f *finder) listsJobsOf(l *lesson) bool {
+	for name, entry := range f.run.Target.Routes {
+		if baseName(name) == l.Name && manifest.OwesJobs(entry) {
+			return true
+		}
+	}
+	return false
 }
 
 func isTaken(l *lesson) bool { return l != nil }

@@ -2,6 +2,7 @@
 
 Without an argument it is the app. The consumer stock handles Placed and announces Reserved, which the consumer shipping handles.
 With the argument local or counter, the app runs a handler in place of publishing. The variable BUG names a bug.
+With the argument billing, it commits a row before it publishes.
 With the argument relaying, a consumer publishes from the outbox of its own database.
 """
 import json
@@ -55,11 +56,18 @@ def relay() -> None:
             if "counter" in sys.argv:
                 count(db, event_id, kind, ref)
             elif "local" not in sys.argv:
+                if "billing" in sys.argv:
+                    bill(db, ref)
                 publish(event_id, kind, ref)
                 db.run("DELETE FROM outbox WHERE id = %s", event_id)
             elif kind == "Placed" or BUG != "failing-handler":
                 db.run("WITH done AS (DELETE FROM outbox WHERE id = %s RETURNING ref) INSERT INTO activity SELECT ref FROM done", event_id)
         time.sleep(0.1)
+
+
+def bill(db: pg.Connection, ref: str) -> None:
+    if BUG == "bills-each-attempt" or not db.run("SELECT 1 FROM activity WHERE ref = %s", ref):
+        db.run("INSERT INTO activity VALUES (%s)", ref)
 
 
 def count(db: pg.Connection, event_id: str, kind: str, ref: str) -> None:
