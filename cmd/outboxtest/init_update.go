@@ -21,7 +21,7 @@ import (
 // update adds the new routes and outputs to the manifest. What a route has lost stays, because that may be a bug.
 func (c *initCommand) update(cmd *cobra.Command, path string) error {
 	if part, isGiven := findInitPart(func(p initPart) bool { return cmd.Flags().Changed(string(p.Part)) }); isGiven {
-		return exit.BadInput("--update takes the service from %s: leave out --%s", path, part.Part)
+		return exit.BadInput("--update takes the service and its requests from %s: leave out --%s, and write the change there, such as a new request under requests.send", path, part.Part)
 	}
 	target, err := c.app.loadManifest(path)
 	if err != nil {
