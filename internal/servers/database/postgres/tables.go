@@ -12,7 +12,9 @@ import (
 const tablesSQL = `SELECT format('%I.%I', n.nspname, c.relname), format('%I.%I', rn.nspname, r.relname), r.relname,
 		(SELECT jsonb_object_agg(attname, quote_ident(attname)) FROM pg_attribute WHERE attrelid = r.oid AND attnum > 0),
 		ARRAY(SELECT attname::text FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY (indkey) WHERE indrelid = r.oid AND indisprimary),
-		ARRAY(SELECT attname::text FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY (indkey) WHERE indrelid = r.oid AND indisunique),
+		ARRAY(SELECT attname::text FROM pg_index JOIN pg_attribute ON attrelid = indrelid WHERE indrelid = r.oid AND indisunique AND (attnum = ANY (indkey)
+			-- a text inside an expression, as in lower(email)
+			OR atttypid IN ('text'::regtype, 'varchar'::regtype) AND strpos(indexprs::text, ':varattno ' || attnum || ' ') > 0)),
 		NULL::text[] -- no flag is a number
 	FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 		JOIN pg_class r ON r.oid = coalesce(pg_partition_root(c.oid), c.oid) JOIN pg_namespace rn ON rn.oid = r.relnamespace

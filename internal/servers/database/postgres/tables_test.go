@@ -24,6 +24,13 @@ func testTables(t *testing.T, p *Server) {
 		!slices.Equal(got.Key, []string{"id"}) || !slices.Contains(got.Unique, "Kind") {
 		t.Errorf("the partition is described as %+v", got)
 	}
+	write(t, db, `CREATE TABLE members (email varchar(80), state text, profile jsonb);
+		CREATE UNIQUE INDEX ON members (lower(email), (profile->>'site')) WHERE state = 'active'`)
+	tables, err = db.Tables(t.Context())
+	must(t, err)
+	if !slices.ContainsFunc(tables, func(table database.Table) bool { return slices.Equal(table.Unique, []string{"email"}) }) {
+		t.Errorf("the text in a unique expression is not the only unique column of any of %+v", tables)
+	}
 	if keys, err := db.PrimaryKeys(t.Context()); err != nil || !slices.Equal(keys["later_events"], []string{"id"}) {
 		t.Errorf("the primary keys are %v, %v", keys, err)
 	}
