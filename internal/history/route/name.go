@@ -58,6 +58,9 @@ func (n *Namer) NameOf(r manifest.Request) string {
 		return strings.Join(words, " ")
 	}
 	address, query, _ := strings.Cut(r.HTTP, "?")
+	if isGRPC(r) { // its path has only the names of a service and a method
+		return address
+	}
 	segments := strings.Split(address, "/")
 	for i := 1; i < len(segments); i++ {
 		if format := formatPattern.FindString(segments[i]); n.isID(strings.TrimSuffix(segments[i], format), i) {

@@ -64,6 +64,9 @@ func TestNamesHaveNoIDs(t *testing.T) {
 	} {
 		wantEqual(t, request, n.NameOf(manifest.Request{HTTP: request}), want)
 	}
+	for contentType, want := range map[string]string{"application/grpc": "POST /ship.v1.Shipping/Create", "text/plain": "POST /{id}/Create"} {
+		wantEqual(t, contentType, n.NameOf(manifest.Request{HTTP: "POST /ship.v1.Shipping/Create", Headers: map[string]string{"Content-Type": contentType}}), want)
+	}
 	wantEqual(t, "command", n.NameOf(manifest.Request{Run: []string{"bin/shop", "remind", "--key", "abc"}}), "shop remind")
 	wantEqual(t, "mutation", n.NameOf(manifest.Request{HTTP: "POST /q", Body: `{"query":"mutation { pay }"}`}), "POST /q pay")
 	wantEqual(t, "JSON-RPC", n.NameOf(manifest.Request{HTTP: "POST /q", Body: `{"jsonrpc":"2.0","method":"order.pay"}`}), "POST /q order.pay")
