@@ -15,11 +15,16 @@ import (
 func SetUnjudgedProcesses(r *Result, m manifest.Manifest, histories ...[]properties.Event) {
 	r.NotStarted, r.UnjudgedSubscribers = m.NotStarted, nil
 	for _, role := range []faults.Role{faults.App, faults.Relay} {
-		isReceived := func(e properties.Event) bool { return deliversEventTo(e.Wire, role) }
-		if slices.ContainsFunc(histories, func(h []properties.Event) bool { return slices.ContainsFunc(h, isReceived) }) {
+		// A route whose consumer in that process owes nothing says so itself.
+		if getsEventIn(histories, role) && !getsEventIn(histories, manifest.GuestIn(role)) {
 			r.UnjudgedSubscribers = append(r.UnjudgedSubscribers, string(role))
 		}
 	}
+}
+
+func getsEventIn(histories [][]properties.Event, role faults.Role) bool {
+	isReceived := func(e properties.Event) bool { return deliversEventTo(e.Wire, role) }
+	return slices.ContainsFunc(histories, func(h []properties.Event) bool { return slices.ContainsFunc(h, isReceived) })
 }
 
 func deliversEventTo(w *history.Wire, role faults.Role) bool {

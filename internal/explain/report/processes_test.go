@@ -23,6 +23,11 @@ func TestEveryReportNamesTheProcessesThatItLeftOut(t *testing.T) {
 		if !slices.Equal(r.UnjudgedSubscribers, []string{"app"}) {
 			t.Errorf("the subscribers are %q", r.UnjudgedSubscribers)
 		}
+		judged := r
+		SetUnjudgedProcesses(&judged, manifest.Manifest{}, h, []properties.Event{{Wire: &history.Wire{Link: "app.0/broker", Label: "deliver", Order: "o1", Guest: "consumers.in-app"}}})
+		if len(judged.UnjudgedSubscribers) > 0 {
+			t.Errorf("beside a route that judges the app's consumer, the subscribers are %q", judged.UnjudgedSubscribers)
+		}
 		for i, write := range []func(io.Writer, Result) error{writePlainScreen, writeText, WriteHTML, WriteMarkdown, WriteJUnit} {
 			if text := writtenBy(t, write, r); !strings.Contains(text, "Not started: mailer (no key).") || !strings.Contains(text, "Not judged: what the app") {
 				t.Errorf("report %d with the verdict %s lacks a process", i, r.Verdict)
