@@ -59,6 +59,22 @@ func TestARecordingHasTheAppsDatabaseAndEachUserOfTheBroker(t *testing.T) {
 	}
 }
 
+func TestTwoProcessesWithOneCommandAreReplicas(t *testing.T) {
+	for second, want := range map[string]string{"python3 worker.py": "map[first:2]", "python3 worker.py mail": "map[first:0 second:0]"} {
+		in := servicetest.In(t, map[string]string{"app.py": "", "worker.py": "", "Procfile": "web: python3 app.py\nfirst: python3 worker.py\nsecond: " + second})
+		in.Propose()
+		in.Prepare(true)
+		in.AddAllProcesses()
+		replicasByName := map[string]int{}
+		for name, c := range in.Draft.Manifest.Consumers {
+			replicasByName[name] = c.Replicas
+		}
+		if got := fmt.Sprint(replicasByName); got != want {
+			t.Errorf("beside %s, the replicas are %s, want %s", second, got, want)
+		}
+	}
+}
+
 func TestAStartScriptIsAppliedOrNamed(t *testing.T) {
 	const script = "#!/bin/sh\npsql <<E\nCREATE ROLE $RELAY_ROLE PASSWORD '$RELAY_PASSWORD'\nE\n"
 	in := composeProject(t, script)

@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/service/hints"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -57,8 +58,16 @@ func (svc *Service) AddAllProcesses() {
 		m.Consumer, m.Consumers = nil, map[string]manifest.Consumer{"given": c}
 		svc.moveGivenParts(manifest.RoleConsumer, string(faults.ConsumerNamed("given")))
 	}
-	for _, d := range others {
-		svc.AddProcessAsConsumer(d)
+	for i, d := range others {
+		if slices.ContainsFunc(others[:i], d.IsReplicaOf) {
+			continue
+		}
+		key, count := svc.AddProcessAsConsumer(d), len(lists.Keep(others, d.IsReplicaOf))
+		manifest.ChangeConsumers(m, func(changed string, c *manifest.Consumer) {
+			if changed == key && count > 1 {
+				c.Replicas = count
+			}
+		})
 	}
 }
 

@@ -112,23 +112,30 @@ func DuplicateRaceCells(rec Recording, concurrent bool) []Cell {
 	return []Cell{rec.Run.cellWithFaults(list[0], history.HoldUntil(effect.Point(faults.Before, true), until))}
 }
 
-// firstDuplicateDeliveryIndexes returns the indexes of the first two deliveries of one event to one consumer, or -1 for both.
+
+// firstDuplicateDeliveryIndexes returns the indexes of the first two deliveries of one event to one consumer, or -1 for both. RabbitMQ
+// has another name for each replica, so a delivery to one of those counts if the event was published again before it.
 func firstDuplicateDeliveryIndexes(h []history.Event) (first, duplicate int) {
-	type delivery struct {
-		event, consumer string
-		program         faults.Role
-	}
-	seen := map[delivery]int{}
+	deliveriesByEvent, lastPublishByEvent := map[string][]int{}, map[string]int{}
 	for i, e := range h {
 		w := e.Wire
-		if w == nil || w.EventID == "" || history.RoleBehind(w) != faults.Consumer {
+		if w == nil || w.EventID == "" {
 			continue
 		}
-		d := delivery{w.EventID, w.Consumer, history.ProgramBehind(w)}
-		if first, known := seen[d]; known {
-			return first, i
+		if history.RoleBehind(w) != faults.Consumer {
+			if w.What == history.WireRequest || w.What == history.WireOneWay {
+				lastPublishByEvent[w.EventID] = i
+			}
+			continue
 		}
-		seen[d] = i
+		for _, earlier := range deliveriesByEvent[w.EventID] {
+			old := h[earlier].Wire
+			isToReplica := old.Link != w.Link && lastPublishByEvent[w.EventID] > earlier
+			if history.ProgramBehind(old) == history.ProgramBehind(w) && (old.Consumer == w.Consumer || isToReplica) {
+				return earlier, i
+			}
+		}
+		deliveriesByEvent[w.EventID] = append(deliveriesByEvent[w.EventID], i)
 	}
 	return -1, -1
 }

@@ -53,6 +53,15 @@ func (f Folder) IsInProjectOf(d Deployed, app Proposal) bool {
 	return app.Text == "" || d.home == app.home
 }
 
+// IsReplicaOf reports whether both run the same command with the same files and variables.
+func (d Deployed) IsReplicaOf(other Deployed) bool {
+	return d.Text == other.Text && d.Dir == other.Dir && d.Image == other.Image && d.hasSettingsOf(other.Proposal)
+}
+
+func (d Deployed) hasSettingsOf(p Proposal) bool {
+	return slices.EqualFunc(d.Settings, p.Settings, func(a, b Setting) bool { return a.Name == b.Name && a.Value == b.Value })
+}
+
 // Is reports whether p is this process, its replica, or its variant in another file.
 func (d Deployed) Is(p Proposal) bool {
 	if p.Text == "" {
@@ -65,5 +74,5 @@ func (d Deployed) Is(p Proposal) bool {
 		return d.IsRunBy(strings.Fields(p.Text))
 	}
 	// Services of one file may differ only in their variables.
-	return d.Text == p.Text && slices.EqualFunc(d.Settings, p.Settings, func(a, b Setting) bool { return a.Name == b.Name && a.Value == b.Value })
+	return d.Text == p.Text && d.hasSettingsOf(p)
 }
