@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // ConsumerPrograms returns the roles of the programs that apply events, as [ProgramOf] names them.
@@ -47,4 +48,18 @@ func IsOfOtherConsumer(link string, program faults.Role) bool {
 // IsOfOtherConsumer is like the function [IsOfOtherConsumer], and knows a guest's work too.
 func (x *Exchange) IsOfOtherConsumer(program faults.Role) bool {
 	return x.IsOf(faults.Consumer) && !x.IsOf(program)
+}
+
+// HasEventGoneToRivalOf reports whether another consumer has got an event that the program has not got.
+func HasEventGoneToRivalOf(h []Event, program faults.Role) bool {
+	hasGot := map[string]bool{}
+	for _, e := range h {
+		if e.Wire == nil || RoleBehind(e.Wire) != faults.Consumer || !label.KindOf(e.Wire.Label).MayDeliver() {
+			continue
+		}
+		for _, c := range e.Wire.Carried() {
+			hasGot[c.EventID] = hasGot[c.EventID] || ProgramBehind(e.Wire) == program
+		}
+	}
+	return slices.Contains(slices.Collect(maps.Values(hasGot)), false)
 }

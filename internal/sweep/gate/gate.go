@@ -43,11 +43,11 @@ type Decision struct {
 	IsRemembered bool
 }
 
-// MaxTries is how often in a row a trial is attempted while the servers fail.
+// MaxTries is how often in a row a trial is attempted while the servers fail, or repeated for a [RivalConsumer].
 const MaxTries = 3
 
 // Decide returns the next step for a scenario that has had these trials. Each reason repeats it at most once, but for [ServersFailed],
-// [Declined] and [StandingControl].
+// [RivalConsumer], [Declined] and [StandingControl].
 func Decide(q Question, trials []Trial) Decision {
 	if len(trials) == 0 {
 		return Decision{Step: Execute, Scenario: q.Scenario, Options: q.fastOptions()}
@@ -57,7 +57,7 @@ func Decide(q Question, trials []Trial) Decision {
 		return s.decideAfterControl()
 	}
 	for _, r := range rules() {
-		if r.reason != ServersFailed && r.reason != Declined && s.hasRepeatedFor(r.reason) {
+		if !slices.Contains([]Reason{ServersFailed, RivalConsumer, Declined}, r.reason) && s.hasRepeatedFor(r.reason) {
 			continue
 		}
 		if o, applies := r.repeat(s); applies {

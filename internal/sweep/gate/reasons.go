@@ -20,6 +20,7 @@ const (
 	MissedOverlap    Reason = "missed-overlap"     // the job has only now learned which request commits an order
 	ServersFailed    Reason = "servers-failed"     // a server or the machine kept the trial from finishing
 	StaleApp         Reason = "stale-app"          // a standing app has not done the request as a new one does
+	RivalConsumer    Reason = "rival-consumer"     // another program has taken the event at which a consumer was to get its fault
 	EndedLease       Reason = "ended-lease"        // a step of the clock or a moved timestamp may have ended a renewed lease, and so have caused the pass
 	RealTimer        Reason = "real-timer"         // a role may have waited for a timer that does not skip
 	MovedTimestamps  Reason = "moved-timestamps"   // a probe that changed the rows may have caused a violation
@@ -32,7 +33,7 @@ const (
 
 // VoidsTrial reports whether the repeat takes the place of the trial before it, which the run then does not count.
 func (r Reason) VoidsTrial() bool {
-	return slices.Contains([]Reason{ClockNotFollowed, MissedOverlap, StaleApp, StandingSystem}, r)
+	return slices.Contains([]Reason{ClockNotFollowed, MissedOverlap, StaleApp, RivalConsumer, StandingSystem}, r)
 }
 
 type rule struct {
@@ -47,6 +48,7 @@ func rules() []rule {
 		{MissedOverlap, state.repeatOverlap},
 		{ServersFailed, state.repeatOnWorkingServers},
 		{StaleApp, state.repeatWithNewApp},
+		{RivalConsumer, state.repeatForOtherTurn},
 		{EndedLease, state.repeatKeepingLeases},
 		{RealTimer, state.repeatBeyondTimer},
 		{MovedTimestamps, state.repeatWithoutMove},
@@ -73,6 +75,18 @@ func (s state) repeatWithNewApp() (trial.Options, bool) {
 	o := s.last.Options
 	o.NewApp = true
 	return o, !s.last.Options.NewApp && (s.last.Stray == trial.Refused || s.last.Stray == trial.DidLess)
+}
+
+// repeatForOtherTurn stays in the same system, where a broker serves the programs on one queue in turn.
+func (s state) repeatForOtherTurn() (trial.Options, bool) {
+	t, latest := s.last, s.trials[max(0, len(s.trials)-MaxTries):]
+	if !t.isJudged() || t.hasViolation() || t.AllFaultsFired() {
+		return t.Options, false
+	}
+	hasTriesLeft := slices.ContainsFunc(latest, func(t Trial) bool { return t.Reason != RivalConsumer })
+	return t.Options, hasTriesLeft && slices.ContainsFunc(t.Scenario.AllFaults(), func(f faults.Fault) bool {
+		return f.At != nil && f.At.Link.Is(faults.Consumer) && history.HasEventGoneToRivalOf(t.History, faults.Role(f.At.Link.Role))
+	})
 }
 
 func (s state) repeatOnBoot() (trial.Options, bool) {

@@ -82,6 +82,15 @@ func givesUpWaits(t *Trial) {
 	t.HasSeemedLost, t.IsShortened = true, t.Options.MayShortenWaits != nil
 }
 
+func missesFaultOfClerk(receiver string) trait {
+	return func(t *Trial) {
+		missesFault(t)
+		at := faults.Point{Link: faults.ConsumerNamed("clerk").Instance(0).To(faults.Broker), Label: "ack"}
+		t.Scenario.Faults = []faults.Fault{{At: &at, Do: faults.Kill}}
+		has(history.Event{Wire: &history.Wire{Link: "consumers." + receiver + ".0/broker", Label: "deliver", Order: "o1", EventID: "e1"}})(t)
+	}
+}
+
 func missesFault(t *Trial) {
 	open(t)
 	t.History = t.History[:1]
