@@ -204,6 +204,8 @@ type Effect struct {
 	UnkeyedCall string `json:"unkeyed_call,omitempty"`
 	// Instead is such a line with a status like failed, which the event has got in place of the listed one.
 	Instead string `json:"instead,omitempty"`
+	// StandIn is another program that has taken the event from the consumer's queue, and whose work is counted too. Only the final reading has it.
+	StandIn faults.Role `json:"stand_in,omitempty"`
 }
 
 // CountEffects returns how often a consumer applied an event. The argument applied is the result of the manifest's

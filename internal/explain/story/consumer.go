@@ -18,6 +18,8 @@ type consumerChecks struct {
 	hopChecks
 	// name is the consumer's name in the manifest. It is empty if the violation is not about one consumer.
 	name, eventID string
+	// standIn is [history.Effect.StandIn].
+	standIn faults.Role
 	// effectCount is how often the consumer applied the event.
 	effectCount int
 	// deliveries lists the deliveries of the event to this consumer. possibleDeliveries lists the deliveries to a
@@ -28,11 +30,12 @@ type consumerChecks struct {
 }
 
 func newConsumerChecks(t *orderTrace, v properties.Violation) consumerChecks {
+	standIn := history.FinalEffect(t.whole, v.EventID, v.Consumer).StandIn
 	if program := t.view.Trial.ProgramWith(v.Consumer); program != faults.Consumer {
-		t = t.withoutOtherConsumers(program)
+		t = t.withoutOtherConsumers(program, standIn)
 	}
 	c := consumerChecks{
-		hopChecks: newHopChecks(t, faults.Consumer), name: v.Consumer, eventID: v.EventID,
+		hopChecks: newHopChecks(t, faults.Consumer), name: v.Consumer, eventID: v.EventID, standIn: standIn,
 		effectCount: history.CountEffects(t.ledgers.effects, v.EventID, v.Consumer),
 	}
 	for _, x := range t.exchanges {

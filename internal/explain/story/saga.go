@@ -31,7 +31,7 @@ func (c sagaChecks) consumerWithoutEvent() faults.Role {
 	}
 	for _, program := range t.view.Trial.ConsumerPrograms() {
 		outbox, makesEvents := t.view.Trial.Baseline.ConsumerOutboxes[program]
-		if makesEvents && (sagaChecks{t.withoutOtherConsumers(program)}).finishedWithoutEvent(outbox) {
+		if makesEvents && (sagaChecks{t.withoutOtherConsumers(program, "")}).finishedWithoutEvent(outbox) {
 			return program
 		}
 	}

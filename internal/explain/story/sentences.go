@@ -135,7 +135,11 @@ func (n narrator) outcomeSentence() string {
 		} else if consumer.effectCount > 0 {
 			applied = "applied it " + formatRepeatCount(consumer.effectCount)
 		}
-		return fmt.Sprintf("The %s received the event %s and %s.", consumerCalled(consumer.name), formatRepeatCount(len(consumer.deliveries)), applied)
+		who := consumerCalled(consumer.name)
+		if consumer.standIn != "" {
+			who += " shares its queue with the " + eventpath.DescribeConsumer(consumer.standIn) + ". Together they"
+		}
+		return fmt.Sprintf("The %s received the event %s and %s.", who, formatRepeatCount(len(consumer.deliveries)), applied)
 	}
 	return "In the end " + n.violationSummary + "."
 }

@@ -97,11 +97,15 @@ func newTrace(v *history.View, property string, violation properties.Violation) 
 }
 
 // withoutOtherConsumers returns the trace as one of several consumer programs sees it, so that it is not blamed for what
-// another one did.
-func (t orderTrace) withoutOtherConsumers(program faults.Role) *orderTrace {
-	isOther := func(link string) bool { return history.IsOfOtherConsumer(link, program) }
-	isOthersCommit := func(c history.Transaction) bool { return c.CommittedBy.IsOfOtherConsumer(program) }
-	t.exchanges = slices.DeleteFunc(slices.Clone(t.exchanges), func(x *history.Exchange) bool { return x.IsOfOtherConsumer(program) })
+// another one did. Its stand-in stays, and may be empty.
+func (t orderTrace) withoutOtherConsumers(program, standIn faults.Role) *orderTrace {
+	standIn = cmp.Or(standIn, program)
+	isOther := func(link string) bool {
+		return history.IsOfOtherConsumer(link, program) && history.IsOfOtherConsumer(link, standIn)
+	}
+	isOthers := func(x *history.Exchange) bool { return x.IsOfOtherConsumer(program) && x.IsOfOtherConsumer(standIn) }
+	isOthersCommit := func(c history.Transaction) bool { return isOthers(c.CommittedBy) }
+	t.exchanges = slices.DeleteFunc(slices.Clone(t.exchanges), isOthers)
 	t.commits, t.orderCommits = slices.DeleteFunc(slices.Clone(t.commits), isOthersCommit), slices.DeleteFunc(slices.Clone(t.orderCommits), isOthersCommit)
 	t.faults = slices.DeleteFunc(slices.Clone(t.faults), func(e *history.Event) bool { return isOther(e.Fault.On) })
 	if isOther(t.drain.Looping) {

@@ -24,6 +24,8 @@ type Outcome struct {
 	Unkeyed []manifest.Effect
 	// Instead is a line of a footprint with a status such as failed, which the event has got in place of a listed one.
 	Instead string
+	// HasStandIn means that [CountWithStandIns] has counted another program's work too.
+	HasStandIn bool
 	// Times is the highest count of an effect if one is repeated, and otherwise 0 if one is missing or doubtful.
 	Times int
 	// Reverted is the effect of the order's newest event that a duplicate of this one has overwritten, or nil. A duplicate of

@@ -17,7 +17,9 @@ func CountWithStandIns(outcomes []Outcome, own Record, standIns []Record, f mani
 	}
 	ofStandIns := Count(others, f)
 	for _, joint := range Count(own.joinedWith(others), f) {
-		if o := outcomeFor(joint.EventID, outcomes); o.Times > 0 && outcomeFor(joint.EventID, ofStandIns).Times == 0 {
+		o, ofStandIn := outcomeFor(joint.EventID, outcomes), outcomeFor(joint.EventID, ofStandIns)
+		joint.HasStandIn = ofStandIn.EventID != ""
+		if o.Times > 0 && ofStandIn.Times == 0 {
 			joint = o
 		}
 		corrected = append(corrected, joint)

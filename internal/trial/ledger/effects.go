@@ -79,7 +79,7 @@ func (ec *effectCounter) countFootprints(ctx context.Context) (effects []history
 			return nil, err
 		}
 		for _, o := range outcomes {
-			if e := ec.effectOf(c, o); e.Count > 0 || e.MissingCall != "" || e.Instead != "" {
+			if e := ec.effectOf(c, o); e != (history.Effect{EventID: o.EventID, Consumer: c.Name}) {
 				effects = append(effects, e)
 			}
 		}
@@ -91,6 +91,9 @@ func (ec *effectCounter) effectOf(c *ConsumerFootprint, o footprint.Outcome) his
 	e := history.Effect{EventID: o.EventID, Consumer: c.Name, Count: o.Times}
 	if ec.orders.isFinalReading() {
 		e.MissingCall, e.UnkeyedCall, e.Instead = firstCallAmong(o.Missing), firstCallAmong(o.Unkeyed), o.Instead
+		if o.HasStandIn {
+			e.StandIn = ec.standInAt(c, o.EventID)
+		}
 		if len(o.Repeated) > 0 && len(c.Footprint.All()) > 1 {
 			e.Repeated = o.Repeated[0].String()
 		}
