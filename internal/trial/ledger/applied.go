@@ -31,7 +31,8 @@ func (ec *effectCounter) queryEffects(ctx context.Context) (all []properties.Eff
 	for _, a := range ec.Applied {
 		effects, err := a.read(ctx, ec.OldRows)
 		effects = slices.DeleteFunc(effects, func(e properties.Effect) bool { return slices.Contains(a.NamesOfOthers, e.Consumer) })
-		if all = append(all, ec.withOvertakenEvents(a, effects)...); err != nil {
+		all = append(all, ec.withOvertakenEvents(a, effects)...)
+		if err != nil {
 			return all, withProgram(err, a.Program)
 		}
 	}

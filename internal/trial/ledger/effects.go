@@ -169,10 +169,12 @@ func (ec *effectCounter) readCommitsIfDue(ctx context.Context, c *ConsumerFootpr
 	// A commit may show later than its traffic. That is rare, so only a reading for a decision has to look at once.
 	const lateCommitInterval = 250 * time.Millisecond
 	mayHaveLateCommit := isAnyMissing && (!ec.orders.isRoutineReading() || time.Since(c.readAt) > lateCommitInterval)
-	if c.activity = activity; !hasWorked && !mayHaveLateCommit && !ec.orders.isFinalReading() {
+	c.activity = activity
+	if !hasWorked && !mayHaveLateCommit && !ec.orders.isFinalReading() {
 		return false, nil
 	}
-	if c.readAt = time.Now(); ec.orders.isFinalReading() {
+	c.readAt = time.Now()
+	if ec.orders.isFinalReading() {
 		c.commits, c.positions = nil, nil // the replies have since shown who committed what
 		if err := c.DB.FlushCommits(ctx); err != nil {
 			return false, err

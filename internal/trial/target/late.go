@@ -200,7 +200,8 @@ func (c serverChange) fitBroker(ctx context.Context) (err error) {
 		return err
 	}
 	c.group.late.withLock(func() { c.group.late.broker = d })
-	if c.onBroker(d.Stream); !isSameKind {
+	c.onBroker(d.Stream)
+	if !isSameKind {
 		c.group.leadToBroker(d)
 	}
 	return nil

@@ -55,7 +55,8 @@ func (f Folder) IsInProjectOf(d Deployed, app Proposal) bool {
 
 // IsReplicaOf reports whether both run the same command with the same files and variables.
 func (d Deployed) IsReplicaOf(other Deployed) bool {
-	return d.Text == other.Text && d.Dir == other.Dir && d.Image == other.Image && d.hasSettingsOf(other.Proposal)
+	hasSameFiles := d.Dir == other.Dir && d.Image == other.Image
+	return d.Text == other.Text && hasSameFiles && d.hasSettingsOf(other.Proposal)
 }
 
 func (d Deployed) hasSettingsOf(p Proposal) bool {
