@@ -155,3 +155,15 @@ func TestARetryFindsTheCommitThatDecides(t *testing.T) {
 		wantEqual(t, name+", stops if a second copy works", len(mustLearn(t, l).Stops()), 0)
 	}
 }
+
+func TestAShortReferenceNamesItsRow(t *testing.T) {
+	for column, want := range map[string]string{"ref": "insert orders", "size": "insert outbox"} {
+		body := `{"` + column + `":"a"}`
+		l := Lesson{Sent: []Message{messageOf(20, body)}, Calls: []Call{{Token: "o1", AnsweredAt: 10}}}
+		l.Commits = []Commit{
+			commitOf(1, faults.App, rowOf(outboxrow.Insert, "orders", "1001", column, "a")), commitOf(2, faults.App, rowOf(outboxrow.Insert, "outbox", "2001", "payload", body)),
+			commitOf(21, faults.Relay, rowOf(outboxrow.Delete, "outbox", "2001")),
+		}
+		wantEqual(t, column, mustLearn(t, withBackground(l)).Entry().Decides[0], want)
+	}
+}

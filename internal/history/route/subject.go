@@ -36,7 +36,10 @@ func (e event) hasKey(row outboxrow.Change, key string) bool {
 		return e.has(key)
 	}
 	return slices.ContainsFunc(e.fields, func(f fieldrule.Field) bool {
-		isOtherColumn := slices.ContainsFunc(row.Row, func(c outboxrow.Column) bool { return c.Name == f.Name && !isKeyColumn(row, c) })
+		isOtherColumn := slices.ContainsFunc(row.Row, func(c outboxrow.Column) bool {
+			isReference := c.Value == key && referenceColumnPattern.MatchName(c.Name)
+			return c.Name == f.Name && !isKeyColumn(row, c) && !isReference
+		})
 		return f.Value == key && !isOtherColumn && !amountNamePattern.MatchName(f.Name)
 	})
 }
