@@ -12,21 +12,29 @@ import (
 // This file serves programs that take from one queue, such as two workers with different flags. Chance decides which of them gets a
 // message, so a lesson shows only one that owes its effects. The other is its stand-in.
 
-// receiversOfMessages has both roles for a process with a guest, because a trial knows that guest only if it has effects.
+// receiversOfMessages returns the programs that have each got a copy of their own. That is the same message, or one of the same type
+// on another topic. A process with a guest has both roles, because a trial knows that guest only if it has effects.
 func (l Lesson) receiversOfMessages() [][]faults.Role {
-	type content struct{ topic, body string }
+	events, topicsByType := eventsIn(l.Delivered...), map[string][]string{}
+	for _, e := range events {
+		topicsByType[e.eventType] = lists.AppendNew(topicsByType[e.eventType], e.Topic)
+	}
+	type content struct{ eventType, body string }
 	programsByContent := map[content][]faults.Role{}
-	for _, m := range lists.Keep(l.Delivered, func(m Message) bool { return !IsControlTopic(m.Topic) }) {
-		key := content{m.Topic, string(m.Body)}
-		programsByContent[key] = append(programsByContent[key], m.Program)
-		if l.TimeOfHosts[m.Program] != nil {
-			programsByContent[key] = append(programsByContent[key], manifest.GuestIn(m.Program))
+	for _, e := range events {
+		key := content{eventType: e.eventType}
+		if len(topicsByType[e.eventType]) == 1 {
+			key.body = string(e.Body)
+		}
+		programsByContent[key] = lists.AppendNew(programsByContent[key], e.Program)
+		if l.TimeOfHosts[e.Program] != nil {
+			programsByContent[key] = lists.AppendNew(programsByContent[key], manifest.GuestIn(e.Program))
 		}
 	}
 	return slices.Collect(maps.Values(programsByContent))
 }
 
-// MayStandIn reports whether the consumer has got messages in the lesson, and the other program none of these.
+// MayStandIn reports whether the consumer has got messages in the lesson, and the other program no copy of these.
 func (r *Route) MayStandIn(other, consumer faults.Role) bool {
 	shared := lists.Keep(r.receivers, func(programs []faults.Role) bool { return slices.Contains(programs, consumer) })
 	return len(shared) > 0 && !slices.ContainsFunc(shared, func(programs []faults.Role) bool { return slices.Contains(programs, other) })

@@ -27,6 +27,9 @@ func lessonServedBy(programs ...faults.Role) Lesson {
 func TestOnlyAProgramWithoutItsOwnCopyStandsIn(t *testing.T) {
 	wantEqual(t, "one queue", mustLearn(t, lessonServedBy(clerk)).MayStandIn(deputy, clerk), true)
 	wantEqual(t, "two queues", mustLearn(t, lessonServedBy(clerk, deputy)).MayStandIn(deputy, clerk), false)
+	forwarded := lessonServedBy(clerk, deputy)
+	forwarded.Delivered[1].Topic, forwarded.Delivered[1].Body = "next", []byte(`{"type":"order.placed","order":"1001","step":2}`)
+	wantEqual(t, "two topics", mustLearn(t, forwarded).MayStandIn(deputy, clerk), false)
 	wantEqual(t, "for a program that got nothing", mustLearn(t, lessonServedBy(deputy)).MayStandIn(deputy, clerk), false)
 }
 

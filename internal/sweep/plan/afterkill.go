@@ -112,7 +112,6 @@ func DuplicateRaceCells(rec Recording, concurrent bool) []Cell {
 	return []Cell{rec.Run.cellWithFaults(list[0], history.HoldUntil(effect.Point(faults.Before, true), until))}
 }
 
-
 // firstDuplicateDeliveryIndexes returns the indexes of the first two deliveries of one event to one consumer, or -1 for both. RabbitMQ
 // has another name for each replica, so a delivery to one of those counts if the event was published again before it.
 func firstDuplicateDeliveryIndexes(h []history.Event) (first, duplicate int) {

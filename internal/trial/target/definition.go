@@ -35,7 +35,7 @@ func PublisherRole(t targets.Target) faults.Role {
 	return faults.Relay
 }
 
-// Consumers returns the names of the consumers whose effects are judged. It is empty if messages end at the destination and
+// JudgedConsumers returns the names of the consumers whose effects are judged. It is empty if messages end at the destination and
 // the target has no consumer.
 func JudgedConsumers(t targets.Target) []string {
 	if t.HasBuiltinConsumer() {
