@@ -310,10 +310,17 @@ func (r *Recorder) revise(ctx context.Context, f *watch.Findings) (why string, e
 			why, err = r.supplier.Revise(ctx, f)
 		}
 		if why == "" && err == nil && f.Failure != nil {
-			why = r.leaveOutFailedProcess(f, r.last.seen)
+			why = r.reviseAfterFailure(f)
 		}
 	}
 	return strings.TrimSpace(strings.Join(append(reasons, why), " ")), err
+}
+
+func (r *Recorder) reviseAfterFailure(f *watch.Findings) (why string) {
+	if r.last.topics.why != "" {
+		return r.last.topics.why + " The service may have failed before it had that topic."
+	}
+	return r.leaveOutFailedProcess(f, r.last.seen)
 }
 
 func (r *Recorder) reviseWorkingService(ctx context.Context, f *watch.Findings) (why string, _ error) {
