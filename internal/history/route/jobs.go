@@ -17,7 +17,7 @@ import (
 // LearnJobs is [Learn] for the rows that the request's jobs owe. The route has no outputs if there are none.
 func LearnJobs(l Lesson, entry manifest.Route) (*Route, error) {
 	ofMessages, d := &Route{}, &decider{writes: writesOf(l), stated: entry.Decides, isTaken: map[int]bool{}, again: l.Again, retries: l.Retries}
-	d.writes = beforeFirstClaim(d.writes)
+	d.writes = beforeFirstClaim(d.writes, l.Commits)
 	d.outboxRowsOf(ofMessages.addOutputs(l.ownEvents(d.writes), l.Commits), l.Calls[0])
 	jobs := lists.Keep(d.writes, func(w write) bool { return l.isJob(w) && !d.isTaken[w.position] })
 	hasOnlySenders := len(jobs) == 0 && slices.ContainsFunc(d.writes, l.isJob)
@@ -109,14 +109,19 @@ func (r *Route) addJobEffect(name string, e manifest.Effect) {
 	r.jobEffects[name] = e.String()
 }
 
-// beforeFirstClaim leaves out what a worker inside the app has done before the answer.
-func beforeFirstClaim(writes []write) []write {
+// beforeFirstClaim leaves out what a worker inside the app has done before the answer. That begins when it changes a job's row, or
+// commits right after it has read the jobs.
+func beforeFirstClaim(writes []write, commits []Commit) []write {
 	commitByJob := map[string]int{}
+	var tables []string
 	for _, w := range writes {
-		if added, isKnown := commitByJob[w.Identity()]; isKnown && added < w.commit {
+		added, isJob := commitByJob[w.Identity()]
+		followsRead := w.position > 0 && writes[w.position-1].commit < w.commit && slices.ContainsFunc(tables, commits[w.commit].LastRead.NamesTable)
+		if isJob && added < w.commit || followsRead {
 			return lists.Keep(writes, func(earlier write) bool { return earlier.commit < w.commit })
-		} else if w.Adds() && w.Identity() != "" && isNamedAsOutbox(w.Change) {
-			commitByJob[w.Identity()] = w.commit
+		}
+		if w.Adds() && w.Identity() != "" && isNamedAsOutbox(w.Change) {
+			commitByJob[w.Identity()], tables = w.commit, lists.AppendNew(tables, w.Table)
 		}
 	}
 	return writes

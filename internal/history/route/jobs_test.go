@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -71,6 +72,22 @@ func TestAJobThatSendsOwesTheRowsThatCannotRecordItsAttempt(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantEqual(t, c.name, fmt.Sprint(r.Entry().Owes, len(r.LeftOut)), c.want)
+	}
+}
+
+func TestAWorkerInTheAppMayBeQuickerThanTheAnswer(t *testing.T) {
+	for read, want := range map[label.Label]string{"select jobs": "[job insert invoices]", "select orders": "[]"} {
+		l := Lesson{Calls: []Call{{Token: "o1", AnsweredAt: 10}}}
+		l.Commits = []Commit{
+			commitOf(1, faults.App, rowOf(outboxrow.Insert, "orders", "1001"), rowOf(outboxrow.Insert, "jobs", "2001")),
+			commitOf(5, faults.App, rowOf(outboxrow.Insert, "invoices", "3001", "order_id", "1001")), commitOf(20, faults.App, rowOf(outboxrow.Delete, "jobs", "2001")),
+		}
+		l.Commits[1].LastRead = read
+		r, err := LearnJobs(withBackground(l), manifest.Route{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantEqual(t, string(read), fmt.Sprint(r.Entry().Owes), want)
 	}
 }
 

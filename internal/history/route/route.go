@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -154,7 +155,9 @@ type Commit struct {
 	Caller faults.Role
 	// MayBeOfHandler means that the app has committed it after a delivery, in a process that had no request.
 	MayBeOfHandler bool
-	Changes        []outboxrow.Change
+	// LastRead is the last statement on its connection that has read rows, if no other commit lies between.
+	LastRead label.Label
+	Changes  []outboxrow.Change
 }
 
 func (c Commit) mayBeOfApp() bool { return c.Program == faults.App || c.Program == "" }

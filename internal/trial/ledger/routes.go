@@ -80,6 +80,7 @@ func (c *CommitLog) toRawCommits(ctx context.Context, decoded []database.Commit,
 		isHandlerWork, callersOf := view.HandlerWorkInApp(), view.AppCallers()
 		for i, tx := range c.MatchToExchanges(view, decoded) {
 			commits[i].Instance, commits[i].Program, commits[i].MayBeOfHandler = tx.CommittedBy.Instance(), tx.CommittedBy.Program(), isHandlerWork(tx.CommittedBy)
+			commits[i].LastRead = lastReadBefore(tx.CommittedBy)
 			caller := callersOf(tx.CommittedBy).Only()
 			if commits[i].Caller = caller; caller != "" && database.Of(c.DB, string(caller)).Owner() == "" {
 				commits[i].Program = caller
@@ -87,6 +88,24 @@ func (c *CommitLog) toRawCommits(ctx context.Context, decoded []database.Commit,
 		}
 	}
 	return commits, nil
+}
+
+// lastReadBefore returns the label of the last read with rows since the previous commit on the connection, or "".
+func lastReadBefore(commit *history.Exchange) label.Label {
+	const maxDistance = 20
+	if commit == nil || commit.Request == nil {
+		return ""
+	}
+	earlier := commit.SoFarOnConn()
+	for _, x := range slices.Backward(earlier[max(0, len(earlier)-maxDistance) : len(earlier)-1]) {
+		if x.Writes() && !x.RunsInTx() || x.EndsTx() {
+			return ""
+		}
+		if poll, mayBePoll := x.Poll(); mayBePoll && !poll.FoundNothing && x.Kind == label.KindSelect {
+			return poll.Label
+		}
+	}
+	return ""
 }
 
 func (p *parsedLog) rowsOf(ctx context.Context, db database.Database, tx database.Commit) (rows []outboxrow.Change, _ error) {
