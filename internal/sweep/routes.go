@@ -194,8 +194,8 @@ func (r *Run) routeShapes() map[string]plan.RouteShape {
 // routesForRelays returns one route for each way out of the service that the orders do not take.
 func (r *Run) routesForRelays() (names []string) {
 	isTested := map[string]bool{}
-	if lead := r.routes.lead; lead != nil {
-		isTested[lead.Relay()] = r.hasOrder()
+	if lead := r.routes.lead; lead != nil && r.hasOrder() {
+		isTested[cmp.Or(lead.Repeated, lead.Route).Relay()] = true // the repeats may not have confirmed a consumer's effects
 	}
 	for _, route := range r.routes.Judged {
 		if !isTested[route.Relay()] && route.HasRelay() {
