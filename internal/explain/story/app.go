@@ -30,6 +30,9 @@ func (a appChecks) lacksUnstoredEvent() bool {
 	if t.firstFault(faults.App) == nil || t.cameInTheEnd || t.exchanges.UseReplication() {
 		return false
 	}
+	if len(updatesByJob(t)) > 0 { // the order's own row stands for its job
+		return false
+	}
 	return slices.ContainsFunc(t.view.Trial.Unstored, func(eventType string) bool {
 		countIn := func(types []string) int {
 			return len(lists.Keep(types, func(other string) bool { return other == eventType }))

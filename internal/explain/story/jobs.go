@@ -23,7 +23,7 @@ func (c jobChecks) rulesFirst() []causeRule {
 
 func (c jobChecks) changedRowAfterSignal() bool {
 	t, last := c.publisher.trace, c.publisher.lastUpdate
-	if updates := c.updatesByJob(); len(c.publisher.outboxRowUpdates) == 0 && len(updates) > 0 {
+	if updates := updatesByJob(t); len(c.publisher.outboxRowUpdates) == 0 && len(updates) > 0 {
 		last = updates[len(updates)-1]
 	}
 	if last.CommittedBy == nil || last.CommittedBy.Request == nil {
@@ -73,13 +73,12 @@ func (c jobChecks) endedWithoutOutboxRow() bool {
 	if len(t.faults) == 0 || t.cameInTheEnd || t.view.ChangesOrder(t.order) {
 		return false
 	}
-	return pathChecks{c.publisher}.lacksOutboxRow() && len(c.updatesByJob()) > 0
+	return pathChecks{c.publisher}.lacksOutboxRow() && len(updatesByJob(t)) > 0
 }
 
 // updatesByJob returns the later commits to the order's row of a process that polls that table. What the app sends during a call may
 // be the request's own.
-func (c jobChecks) updatesByJob() (updates []history.Transaction) {
-	t := c.publisher.trace
+func updatesByJob(t *orderTrace) (updates []history.Transaction) {
 	table, isPartOfCall := t.view.Trial.OrderTable, appChecks{t}.sentDuringCalls()
 	isPolledBy := map[faults.Role]bool{}
 	for _, x := range t.exchanges {

@@ -45,6 +45,21 @@ func orderForJob(polled string) *script {
 	return s.call("o1").commit(appDB, "o1", "insert orders").answer("o1", history.OK).seeCommitted("o1").commit(appDB, "o1", "update orders")
 }
 
+func TestAnEventIsNotOnlyInMemoryIfAWorkerPollsItsRow(t *testing.T) {
+	for polled, want := range map[string]bool{"orders": false, "settings": true} {
+		s := orderForJob(polled).fault(faults.Kill, "app.0")
+		s.events[0].Trial.Unstored = []string{"done"}
+		for _, e := range s.events {
+			if e.Call != nil {
+				e.Call.Operation = &history.Operation{Name: history.OpPlace, Order: "o1", Events: []string{"done"}}
+			}
+		}
+		if cause := s.tell(properties.NoLostEvent, "", history.Lost).Cause; (cause != nil && cause.Name == noOutboxRow) != want {
+			t.Errorf("with a poll of %s, the cause is %+v", polled, cause)
+		}
+	}
+}
+
 func TestAJobThatGivesUpIsNotBlamedOnTheRequest(t *testing.T) {
 	for polled, want := range map[string]string{"orders": "job-ends-without-event", "settings": noOutboxRow} {
 		s := orderForJob(polled).fault(faults.Cut, appDB).commit(appDB, "o1", "update orders")
