@@ -75,7 +75,7 @@ func (r *Route) withoutRecordsOfSending(effects []manifest.Effect, l Lesson, d *
 		subjects = append(subjects, keysOf(w.Change)...)
 	}
 	for _, e := range effects {
-		if line := manifest.OwedByJob(e); slices.Contains(entry.Owes, line) || l.isDoneBeforeSending(e.Table, subjects) {
+		if line := manifest.OwedByJob(e); slices.Contains(entry.Owes, line) || l.isDoneBeforeSending(e.Table, subjects, d.writes[len(d.writes)-1]) {
 			owed = append(owed, e)
 		} else {
 			r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("%q, which may record each attempt to send", line))
@@ -85,9 +85,9 @@ func (r *Route) withoutRecordsOfSending(effects []manifest.Effect, l Lesson, d *
 }
 
 // isDoneBeforeSending reports whether a job has changed the table only before its first message, and has named one of the subjects there.
-func (l Lesson) isDoneBeforeSending(table string, subjects []string) (namesSubject bool) {
-	sent := lists.Keep(eventsIn(l.Sent...), func(e event) bool { return !e.isSentBy(l.Calls[0]) })
-	for _, c := range lists.Keep(l.Commits, func(c Commit) bool { return !l.isDuringRequest(c) }) {
+func (l Lesson) isDoneBeforeSending(table string, subjects []string, lastOfRequest write) (namesSubject bool) {
+	sent := lists.Keep(eventsIn(l.Sent...), func(e event) bool { return e.At > lastOfRequest.at })
+	for _, c := range l.Commits[lastOfRequest.commit+1:] {
 		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return row.Table == table }) {
 			if len(sent) == 0 || c.At >= sent[0].At {
 				return false

@@ -56,6 +56,7 @@ func TestAJobThatSendsOwesTheRowsThatCannotRecordItsAttempt(t *testing.T) {
 		want                string
 	}{
 		{"before the message", "order_id", "1001", 25, nil, "[job insert invoices] 0"},
+		{"before the answer", "order_id", "1001", 35, nil, "[job insert invoices] 0"},
 		{"after the message", "order_id", "1001", 15, nil, "[] 1"},
 		{"after the message, and listed", "order_id", "1001", 15, []string{line}, "[job insert invoices] 0"},
 		{"about nothing", "worker", "w1", 25, nil, "[] 1"},
@@ -66,6 +67,9 @@ func TestAJobThatSendsOwesTheRowsThatCannotRecordItsAttempt(t *testing.T) {
 			commitOf(1, faults.App, rowOf(outboxrow.Insert, "orders", "1001"), rowOf(outboxrow.Insert, "jobs", "2001", "args", payload)),
 			commitOf(20, faults.Relay, rowOf(outboxrow.Insert, "invoices", "3001", c.column, c.value)),
 			commitOf(30, faults.Relay, rowOf(outboxrow.Delete, "jobs", "2001")),
+		}
+		if c.name == "before the answer" {
+			l.Commits[1].At, l.Commits[1].Program, l.Commits[1].LastRead = 5, faults.App, "select jobs"
 		}
 		r, err := LearnJobs(withBackground(l), manifest.Route{Owes: c.listed})
 		if err != nil {
