@@ -127,18 +127,22 @@ func (p *placeSearch) finderOf(b places.Bug) *places.Finder {
 	if p.finderByRoute[name] == nil {
 		p.finderByRoute[name] = &places.Finder{}
 	}
+	p.finderByRoute[name].Stepwise = p.recordingFor(b).History
+	return p.finderByRoute[name]
+}
+
+// recordingFor returns a run of the bug's route without a fault.
+func (p *placeSearch) recordingFor(b places.Bug) plan.Recording {
 	own := p.stepwise()
 	if p.routeOf(b) != "" || own.History == nil {
-		own, _ = p.run.Recorder.recordingOfRun(plan.RunOfRoute(name))
+		own, _ = p.run.Recorder.recordingOfRun(plan.RunOfRoute(b.Scenario.Route))
 	}
-	p.finderByRoute[name].Stepwise = own.History
-	return p.finderByRoute[name]
+	return own
 }
 
 // findOn returns a function that finds the places and the hop of a bug with trials on the job.
 func (p *placeSearch) findOn(job Job) func(places.Bug) ([]report.Place, string) {
-	r, deadlineByRoute := p.run, map[string]time.Time{}
-	hops := sync.OnceValue(func() hopmap.Map { return r.hopsOf(p.stepwise()) })
+	r, deadlineByRoute, hopsByRoute := p.run, map[string]time.Time{}, map[string]hopmap.Map{}
 	return func(b places.Bug) ([]report.Place, string) {
 		if b.Consumer != "" && r.Target.HasBuiltinConsumer() { // the bug is not in that consumer
 			return nil, ""
@@ -148,10 +152,11 @@ func (p *placeSearch) findOn(job Job) func(places.Bug) ([]report.Place, string) 
 		finder.Trace = func(s scenario.Scenario, isEnough func([]history.Event) bool) places.Traced {
 			return p.trace(job, deadlineByRoute[name], s, isEnough)
 		}
-		if name != "" { // the hops are another route's
-			return finder.Find(b), ""
+		found := finder.Find(b)
+		if hopsByRoute[name] == nil {
+			hopsByRoute[name] = r.hopsOf(p.recordingFor(b))
 		}
-		return finder.Find(b), hops().NameOf(finder.FindHop(b))
+		return found, hopsByRoute[name].NameOf(finder.FindHop(b))
 	}
 }
 
