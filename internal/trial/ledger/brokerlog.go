@@ -33,27 +33,8 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 	l.lastBrokerLogPosition, l.HasOpenBrokerTransaction = log.LastSequence, log.IsIncomplete
 	l.messagesLostByBroker += len(log.MissingSequences)
 	for _, m := range r.withoutCalls(log.Messages) {
-		decoded := r.decode(m)
-		if r.isFromSetup(decoded) {
-			r.ignoreEffectsOf(decoded)
-			continue
-		}
-		m.Data = decoded.Body
-		r.Notes.AddStoredMessage(m)
-		events := r.eventsIn(m, decoded)
-		l.overlooked = append(l.overlooked, r.overlookedIn(m, decoded)...)
-		if len(events) == 0 {
-			l.nonEventMessageCount++
-			r.noteExcludedType(decoded)
-		} else if len(events) == 1 && events[0].Unread == "" {
-			events[0].Content, events[0].ContentWithoutID = contentHash(m), contentHashWithoutID(m, events[0].EventID)
-		}
-		for _, e := range events {
-			if r.finalEvents != nil && e.Order != "" {
-				r.finalEvents = append(r.finalEvents, storedEvent{Message: e, body: m.Data, encodedBody: decoded.EncodedBody, header: m.Header})
-			}
-		}
-		if l.BrokerLog = append(l.BrokerLog, events...); len(l.BrokerLog) > maxRows {
+		r.addMessage(m)
+		if len(l.BrokerLog) > maxRows {
 			return &target.TargetError{Stage: target.StageLog, What: fmt.Sprintf("%s more than %d events of one trial", r.Noun.LogHolds(), maxRows)}
 		}
 	}
@@ -63,6 +44,32 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// addMessage puts the events of a stored message into the snapshot.
+func (r *Reader) addMessage(m broker.Message) {
+	l := &r.LastSnapshot
+	decoded := r.decode(m)
+	if r.isFromSetup(decoded) {
+		r.ignoreEffectsOf(decoded)
+		return
+	}
+	m.Data = decoded.Body
+	r.Notes.AddStoredMessage(m)
+	events := r.eventsIn(m, decoded)
+	l.overlooked = append(l.overlooked, r.overlookedIn(m, decoded)...)
+	if len(events) == 0 {
+		l.nonEventMessageCount++
+		r.noteExcludedType(decoded)
+	} else if len(events) == 1 && events[0].Unread == "" {
+		events[0].Content, events[0].ContentWithoutID = contentHash(m), contentHashWithoutID(m, events[0].EventID)
+	}
+	for _, e := range events {
+		if r.finalEvents != nil && e.Order != "" {
+			r.finalEvents = append(r.finalEvents, storedEvent{Message: e, body: m.Data, encodedBody: decoded.EncodedBody, header: m.Header})
+		}
+	}
+	l.BrokerLog = append(l.BrokerLog, events...)
 }
 
 func (r *Reader) eventsIn(m broker.Message, decoded manifest.Message) (events []properties.Message) {
