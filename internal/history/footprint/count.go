@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
@@ -24,8 +25,8 @@ type Outcome struct {
 	Unkeyed []manifest.Effect
 	// Instead is a line of a footprint with a status such as failed, which the event has got in place of a listed one.
 	Instead string
-	// HasStandIn means that [CountWithStandIns] has counted another program's work too.
-	HasStandIn bool
+	// StandIn is another program whose work [Counter.WithStandIns] has counted too.
+	StandIn faults.Role
 	// Times is the highest count of an effect if one is repeated, and otherwise 0 if one is missing or doubtful.
 	Times int
 	// Reverted is the effect of the order's newest event that a duplicate of this one has overwritten, or nil. A duplicate of

@@ -2,36 +2,48 @@ package footprint
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-// CountWithStandIns corrects the outcomes of a consumer whose events have gone to other programs too, as on a queue that they
-// share. Their work counts for an event that the consumer has not completed, and for one for which they have done all of it.
-// Otherwise they may only share a table with it, such as an inbox. All records must have the same commits, and there must be a stand-in.
-func CountWithStandIns(outcomes []Outcome, own Record, standIns []Record, f manifest.Footprint) (corrected []Outcome) {
-	others := standIns[0]
-	for _, r := range standIns[1:] {
-		others = others.joinedWith(r)
+// Counter is [Count], or one of its variants for commits whose author is not certain.
+type Counter func(Record, manifest.Footprint) []Outcome
+
+// WithStandIns counts for a consumer whose events may have gone to other programs too, as on a queue that they share. Their work
+// counts for an event that the consumer has not completed, and for one for which they have done all of it. Otherwise they may only
+// share a table with it, such as an inbox. All records must have the same commits.
+func (count Counter) WithStandIns(own Record, standIns map[faults.Role]Record, f manifest.Footprint) (outcomes []Outcome) {
+	if len(standIns) == 0 {
+		return count(own, f)
 	}
-	ofStandIns := Count(others, f)
-	for _, joint := range Count(own.joinedWith(others), f) {
-		o, ofStandIn := outcomeFor(joint.EventID, outcomes), outcomeFor(joint.EventID, ofStandIns)
-		joint.HasStandIn = ofStandIn.EventID != ""
-		if o.Times > 0 && ofStandIn.Times == 0 {
+	others, standInByEvent := own.withOwnCommits(func(Commit) bool { return false }), map[string]faults.Role{}
+	others.Deliveries, others.Calls, others.Faults = nil, nil, nil
+	for _, program := range slices.Sorted(maps.Keys(standIns)) {
+		others = others.joinedWith(standIns[program])
+		for _, d := range standIns[program].Deliveries {
+			standInByEvent[d.ID] = cmp.Or(standInByEvent[d.ID], program)
+		}
+	}
+	ofConsumer, ofStandIns := byEvent(count(own, f)), byEvent(Count(others, f))
+	for _, joint := range count(own.joinedWith(others), f) {
+		joint.StandIn = standInByEvent[joint.EventID]
+		if o := ofConsumer[joint.EventID]; o.Times > 0 && len(o.Unattributed) == 0 && ofStandIns[joint.EventID].Times == 0 {
 			joint = o
 		}
-		corrected = append(corrected, joint)
+		outcomes = append(outcomes, joint)
 	}
-	return corrected
+	return outcomes
 }
 
-func outcomeFor(eventID string, outcomes []Outcome) Outcome {
-	if i := slices.IndexFunc(outcomes, func(o Outcome) bool { return o.EventID == eventID }); i >= 0 {
-		return outcomes[i]
+func byEvent(outcomes []Outcome) map[string]Outcome {
+	found := make(map[string]Outcome, len(outcomes))
+	for _, o := range outcomes {
+		found[o.EventID] = o
 	}
-	return Outcome{}
+	return found
 }
 
 // joinedWith returns the record of one program that has done the work of both.

@@ -3,6 +3,8 @@ package footprint
 import (
 	"strings"
 	"testing"
+
+	"github.com/outboxtest/outboxtest/faults"
 )
 
 // recordsOfTwo reads steps like [recordOf]. Those that begin with "deputy" are the stand-in's.
@@ -34,8 +36,18 @@ func TestCountWithStandIns(t *testing.T) {
 		{"only a shared table", "get 1; " + both + "; deputy get 1; deputy insert notes ref=o1", "1"},
 	} {
 		own, standIn := recordsOfTwo(c.steps)
-		if got := describe(CountWithStandIns(Count(own, f), own, []Record{standIn}, f)); got != c.want {
+		if got := describe(Counter(Count).WithStandIns(own, map[faults.Role]Record{"deputy": standIn}, f)); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+func TestAContestedCommitAccusesNoStandIn(t *testing.T) {
+	for isContested, want := range map[bool]string{true: "1", false: "2"} {
+		own, standIn := recordsOfTwo("get 1; insert notes ref=o1; deputy get 1; deputy insert notes ref=o1")
+		own.Commits[1].IsContested = isContested
+		if got := describe(Counter(CountAmongRivals).WithStandIns(own, map[faults.Role]Record{"deputy": standIn}, footprintOf("insert notes"))); got != want {
+			t.Errorf("contested %v: got %s, want %s", isContested, got, want)
 		}
 	}
 }

@@ -91,9 +91,7 @@ func (ec *effectCounter) effectOf(c *ConsumerFootprint, o footprint.Outcome) his
 	e := history.Effect{EventID: o.EventID, Consumer: c.Name, Count: o.Times}
 	if ec.orders.isFinalReading() {
 		e.MissingCall, e.UnkeyedCall, e.Instead = firstCallAmong(o.Missing), firstCallAmong(o.Unkeyed), o.Instead
-		if o.HasStandIn {
-			e.StandIn = ec.standInAt(c, o.EventID)
-		}
+		e.StandIn = o.StandIn
 		if len(o.Repeated) > 0 && len(c.Footprint.All()) > 1 {
 			e.Repeated = o.Repeated[0].String()
 		}
@@ -139,20 +137,20 @@ func (ec *effectCounter) outcomesOf(ctx context.Context, c *ConsumerFootprint) (
 		activity += ec.deliveries.activityByProgram[ec.Recorder.Guests.ProcessOf(program)]
 	}
 	isRead, err := ec.readCommitsIfDue(ctx, c, deliveryCount, activity)
-	switch {
-	case !isRead:
-		return c.outcomes, err
-	case ec.Recorder.Guests.ProcessOf(c.Program) != c.Program:
-		c.outcomes = footprint.CountOfGuest(ec.recordOf(c), c.Footprint)
-	case ec.orders.isFinalReading(): // before it, a rival's commit must not end the wait for the consumer's own
-		c.outcomes = footprint.CountAmongRivals(ec.recordOf(c), c.Footprint)
-	default:
-		c.outcomes = footprint.Count(ec.recordOf(c), c.Footprint)
-	}
-	if len(standIns) > 0 {
-		c.outcomes = footprint.CountWithStandIns(c.outcomes, ec.recordOf(c), ec.recordsOf(standIns, c), c.Footprint)
+	if isRead {
+		c.outcomes = ec.counterFor(c).WithStandIns(ec.recordOf(c), ec.recordsOf(standIns, c), c.Footprint)
 	}
 	return c.outcomes, err
+}
+
+func (ec *effectCounter) counterFor(c *ConsumerFootprint) footprint.Counter {
+	switch {
+	case ec.Recorder.Guests.ProcessOf(c.Program) != c.Program:
+		return footprint.CountOfGuest
+	case ec.orders.isFinalReading(): // before it, a rival's commit must not end the wait for the consumer's own
+		return footprint.CountAmongRivals
+	}
+	return footprint.Count
 }
 
 // readCommitsIfDue reads the log if the program may have committed something. Each reading counts all effects again,
@@ -236,6 +234,8 @@ func (ec *effectCounter) findOwnCommits(c *ConsumerFootprint, decoded []database
 	case ec.orders.isFinalReading(), slices.ContainsFunc(c.commits, c.mayBeUnmatchedEffect):
 		view := history.NewView(ec.Recorder.History())
 		callersOf := view.AppCallers()
+		standIns := ec.standInsOf(c)
+		countsForConsumer := func(program faults.Role) bool { return program == c.Program || slices.Contains(standIns, program) }
 		c.authors = nil
 		for i, tx := range ec.Commits.MatchToExchanges(view, decoded) {
 			var callers history.Callers
@@ -246,7 +246,8 @@ func (ec *effectCounter) findOwnCommits(c *ConsumerFootprint, decoded []database
 			isCalled := slices.Contains(callers.Waiting, c.Program)
 			mayBeCalled := isCalled || slices.Contains(callers.Earlier, c.Program)
 			c.commits[i].IsOwn = tx.CommittedBy.Program() == c.Program || isCalled
-			hasRival := c.commits[i].IsOwn && len(tx.Rivals) > 0 || slices.Contains(tx.Rivals, c.Program)
+			isCounted := c.commits[i].IsOwn || countsForConsumer(c.authors[i])
+			hasRival := isCounted && len(tx.Rivals) > 0 || slices.ContainsFunc(tx.Rivals, countsForConsumer)
 			c.commits[i].IsContested = hasRival || mayBeCalled && callers.Only() != c.Program
 			c.commits[i].IsOfHost = tx.CommittedBy.Process() == ec.Recorder.Guests.ProcessOf(c.Program)
 		}

@@ -20,24 +20,15 @@ func (ec *effectCounter) standInsOf(c *ConsumerFootprint) []faults.Role {
 	})
 }
 
-// standInAt returns the first of them that has got the event.
-func (ec *effectCounter) standInAt(c *ConsumerFootprint, eventID string) faults.Role {
-	for _, program := range ec.standInsOf(c) {
-		if slices.ContainsFunc(ec.deliveries.byProgram[program], func(d footprint.Delivery) bool { return d.ID == eventID }) {
-			return program
-		}
-	}
-	return ""
-}
-
 // recordsOf returns what other programs have got, and what they have committed in the consumer's database.
-func (ec *effectCounter) recordsOf(programs []faults.Role, c *ConsumerFootprint) (records []footprint.Record) {
+func (ec *effectCounter) recordsOf(programs []faults.Role, c *ConsumerFootprint) map[faults.Role]footprint.Record {
+	records := map[faults.Role]footprint.Record{}
 	for _, program := range programs {
 		commits := slices.Clone(c.commits)
 		for i := range commits {
 			commits[i].IsOwn = i < len(c.authors) && c.authors[i] == program
 		}
-		records = append(records, ec.recordWith(program, commits))
+		records[program] = ec.recordWith(program, commits)
 	}
 	return records
 }
