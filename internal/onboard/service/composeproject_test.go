@@ -72,6 +72,12 @@ func TestTwoProcessesWithOneCommandAreReplicas(t *testing.T) {
 		if got := fmt.Sprint(replicasByName); got != want {
 			t.Errorf("beside %s, the replicas are %s, want %s", second, got, want)
 		}
+		for _, c := range manifest.StartedConsumers(in.Draft.Manifest) {
+			in.MoveConsumer(c, false)
+		}
+		if len(in.Sweepers) != 2 {
+			t.Errorf("beside %s, %d processes are left when they turn out to be no consumers", second, len(in.Sweepers))
+		}
 	}
 }
 

@@ -139,7 +139,9 @@ func (svc *Service) MoveConsumer(c manifest.ConsumerProgram, mayBeRelay bool) {
 	defer svc.removeConsumer(c.Key)
 	switch {
 	case !svc.IsGivenConsumer(c.Key):
-		svc.PlaceProcess(svc.ProposedConsumers[c.Key], mayBeRelay)
+		for range max(1, c.Replicas) {
+			svc.PlaceProcess(svc.ProposedConsumers[c.Key], mayBeRelay)
+		}
 	case mayBeRelay && svc.LacksRelayProcess():
 		svc.Draft.Manifest.Relay, svc.isGiven[Relay.Key()] = manifest.Relay{Process: c.Process}, true
 		svc.moveGivenParts(c.Key, manifest.RoleRelay)
