@@ -167,3 +167,21 @@ func TestAShortReferenceNamesItsRow(t *testing.T) {
 		wantEqual(t, column, mustLearn(t, withBackground(l)).Entry().Decides[0], want)
 	}
 }
+
+func TestARowWhoseValueGoesOutFromALaterCommitIsInDoubt(t *testing.T) {
+	const body = `{"to":"ann@example.com"}`
+	for value, want := range map[string]bool{"ann@example.com": true, "the front page": false} {
+		l := Lesson{Sent: []Message{messageOf(20, body)}, Calls: []Call{{Token: "o1", AnsweredAt: 10}}}
+		l.Commits = []Commit{
+			commitOf(1, faults.App, rowOf(outboxrow.Insert, "t1", "1001", "text", value)), commitOf(2, faults.App, rowOf(outboxrow.Insert, "outbox", "2001", "payload", body)),
+			commitOf(21, faults.Relay, rowOf(outboxrow.Delete, "outbox", "2001")),
+		}
+		l = withBackground(l)
+		l.Again = &l.Activity
+		wantEqual(t, value, mustLearn(t, l).Doubt != "", want)
+		stated, err := Learn(l, manifest.Route{Decides: []string{"insert outbox"}})
+		if err != nil || stated.Doubt != "" {
+			t.Errorf("with the key decides, the doubt is %q: %v", stated.Doubt, err)
+		}
+	}
+}

@@ -59,7 +59,7 @@ func LearnJobs(l Lesson, entry manifest.Route) (*Route, error) {
 			r.Unstored = append(r.Unstored, name)
 		} else {
 			o.noteRow(jobs[0], due)
-			r.noteUnrelated(d, event{eventType: "a job"}, due)
+			r.noteUnrelated(d, event{eventType: "a job", fields: jobs[0].stored.fields}, due)
 		}
 		r.Outputs = append(r.Outputs, o)
 		r.addJobEffect(name, e)

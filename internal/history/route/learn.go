@@ -237,9 +237,21 @@ func (o *Output) noteRow(row, due write) {
 	o.isStoredApart = o.isStoredApart || due.commit != row.commit
 }
 
-// noteUnrelated warns if an outbox row decides by itself, although the request has committed something else. That may be a dual write.
+// noteUnrelated warns if an outbox row decides by itself, although the request has committed something else. That may be a dual write,
+// and no run passes if the message has a value of that change.
 func (r *Route) noteUnrelated(d *decider, e event, due write) {
-	if others := d.candidatesFor(e); len(d.stated) == 0 && len(others) > 0 && slices.Contains(d.outbox, due.Table) {
-		r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("%s, which commits apart from the row of %s (if it owes that, write it under decides)", changeOf(others[0].Change), e.eventType))
+	others := d.candidatesFor(e)
+	if len(d.stated) > 0 || len(others) == 0 || !slices.Contains(d.outbox, due.Table) {
+		return
 	}
+	at := slices.IndexFunc(others, func(w write) bool {
+		mayBeSubject := w.Adds() && w.commit < due.commit && !w.mayRecordSending()
+		return mayBeSubject && e.hasValueOf(w.Row) && !d.isPreparation(w, due)
+	})
+	if at >= 0 && len(d.stops) == 0 && d.isOnlyMessage(due, e) {
+		r.Doubt = fmt.Sprintf("commits %s, and then the row of %s with one of its values; write under its key decides which of '%[1]s' and '%[3]s' makes the event due",
+			changeOf(others[at].Change), e.eventType, changeOf(due.Change))
+		return
+	}
+	r.LeftOut = lists.AppendNew(r.LeftOut, fmt.Sprintf("%s, which commits apart from the row of %s (if it owes that, write it under decides)", changeOf(others[0].Change), e.eventType))
 }
