@@ -96,7 +96,7 @@ func (e event) isKeyOfRow(row outboxrow.Change) bool {
 
 // tablesOf returns the tables to which the program has added a row that fits a message that it had got.
 func (l Lesson) tablesOf(program faults.Role, fits func(event, outboxrow.Change) bool) (tables []string) {
-	got := lists.Keep(eventsIn(l.Delivered...), func(e event) bool { return e.Program == program })
+	got := l.eventsDeliveredTo(program)
 	for _, c := range lists.Keep(l.Commits, func(c Commit) bool { return c.Program == program }) {
 		for _, row := range lists.Keep(c.Changes, func(row outboxrow.Change) bool { return row.Adds() && !auditNamePattern.MatchName(row.Table) }) {
 			if slices.ContainsFunc(got, func(e event) bool { return fits(e, row) }) {

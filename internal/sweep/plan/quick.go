@@ -48,8 +48,7 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 			publishes := at.publishes()
 			d.addQuickCellsAtPublish(publishes, len(publishes)/2)
 			if len(publishes) > 1 { // a client that connects again by itself hides the cut from the relay's code
-				refusals := refusalChooser{run, o}.withEveryRefusal(publishes[len(publishes)/2])
-				d.addRefusals(refusals[:min(1, len(refusals))]...)
+				d.addLikeliestRefusal(publishes[len(publishes)/2])
 			}
 		}
 		d.addQuickCutAtFirstAck()

@@ -187,9 +187,13 @@ func (d *cellBuilder) addQuickCellsOfRoute(ofRequest, later history.Exchanges) {
 // addRefusalOfLastWrite usually hits the outbox row, whose error the request must not swallow.
 func (d *cellBuilder) addRefusalOfLastWrite(ofRequest history.Exchanges) {
 	if writes := lists.Keep(ofRequest, (*history.Exchange).Writes); len(writes) > 0 {
-		refusals := refusalChooser{d.run, d.options}.withEveryRefusal(writes[len(writes)-1])
-		d.addRefusals(refusals[:min(1, len(refusals))]...)
+		d.addLikeliestRefusal(writes[len(writes)-1])
 	}
+}
+
+func (d *cellBuilder) addLikeliestRefusal(e *history.Exchange) {
+	refusals := refusalChooser{d.run, d.options}.withEveryRefusal(e)
+	d.addRefusals(refusals[:min(1, len(refusals))]...)
 }
 
 // firstAndLastOfEachSeries keeps the cells of a bulk request from growing with its rows. Two commits are of one series only if
