@@ -118,3 +118,21 @@ func hasStoppedPolling(h []Event, stalls []Stall, publisher faults.Role, p Promi
 	silence := ElapsedSinceLastStall(stalls, lastMessage, at)
 	return silence >= MinTimeWithoutTraffic && silence/10 >= p.Time && silence/10 >= time.Duration(p.Polls)*pause
 }
+
+// StatementsIdleBetweenCalls returns the [Wire.SQL] of the reads of a role's own tables that have found nothing while no call was open.
+func StatementsIdleBetweenCalls(h []Event, role faults.Role) map[uint32]bool {
+	found, openCalls := map[uint32]bool{}, 0
+	for _, e := range h {
+		switch {
+		case e.Call != nil:
+			openCalls++
+		case e.Answer != nil:
+			openCalls--
+		case e.Wire != nil && openCalls == 0 && RoleOf(e.Wire.Link) == role:
+			if l := label.Of(e.Wire.Label); l.IsIdle() && l.ReadsOwnTable() && e.Wire.SQL != 0 {
+				found[e.Wire.SQL] = true
+			}
+		}
+	}
+	return found
+}

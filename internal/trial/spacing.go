@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/history/route"
@@ -37,7 +38,9 @@ func (o *Observed) SpaceDeliveries(ctx context.Context) (stop func()) {
 		cancel()
 		spacing.Wait()
 		for _, s := range spacers {
-			o.postponeDeliveries(s.role, first, s.releasedAt)
+			o.mu.Lock()
+			postponeDeliveries(o.delivered[first:], s.role, s.releasedAt)
+			o.mu.Unlock()
 			if len(s.timeOfHost) > 0 {
 				o.timeOfHosts[s.role] = s.timeOfHost
 			}
@@ -171,14 +174,41 @@ func (o *Observed) lookAtCommits(ctx context.Context, look func(route.Activity) 
 	return look(done)
 }
 
-// postponeDeliveries gives the deliveries from that index the times at which the consumers got them. The proxies saw them earlier.
-func (o *Observed) postponeDeliveries(role faults.Role, first int, releasedAt []time.Duration) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for i := first; i < len(o.delivered) && len(releasedAt) > 0; i++ {
-		if m := &o.delivered[i]; m.Program.Base() == role {
-			m.At, releasedAt = max(m.At, releasedAt[0]), releasedAt[min(1, len(releasedAt)-1):]
+// postponeDeliveries gives the deliveries to a role the times at which its programs got them. The proxies saw them earlier. One that
+// no hold was left for has waited only behind those to its own program.
+func postponeDeliveries(delivered []route.Message, role faults.Role, releasedAt []time.Duration) {
+	lastByProgram := map[faults.Role]time.Duration{}
+	for i, m := range delivered {
+		if m.Program.Base() != role {
+			continue
 		}
+		if len(releasedAt) > 0 {
+			lastByProgram[m.Program], releasedAt = releasedAt[0], releasedAt[1:]
+		}
+		delivered[i].At = max(m.At, lastByProgram[m.Program])
+	}
+}
+
+// HoldJobsOfApp keeps a worker inside the app from hearing that its poll has found rows, until release is called. What the worker
+// commits before the answer to a request would look like the request's own.
+func (o *Observed) HoldJobsOfApp() (release func()) {
+	const patience = 2 * time.Second // the request may be waiting for that worker, or for its connection
+	hold := o.trial.proxyBoard.HoldRowsFoundBy(faults.App, history.StatementsIdleBetweenCalls(o.History(), faults.App))
+	done := make(chan struct{})
+	go func() {
+		defer hold.Release()
+		select {
+		case <-done:
+		case <-hold.Held():
+			select {
+			case <-done:
+			case <-time.After(patience):
+			}
+		}
+	}()
+	return func() {
+		close(done)
+		hold.Release()
 	}
 }
 

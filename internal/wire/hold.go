@@ -98,6 +98,14 @@ func (b *Board) HoldCommitAnswers(role faults.Role) *MessageHold {
 	})
 }
 
+// HoldRowsFoundBy holds back the answers to a role's reads with these fingerprints, unless they are idle, until Release is called.
+func (b *Board) HoldRowsFoundBy(role faults.Role, isWatched map[uint32]bool) *MessageHold {
+	return b.addMessageHold(func(c *conn, m numberedEvent) bool {
+		hasRows := m.event.Kind == frame.Reply && !m.event.Idle && label.KindOf(m.label) == label.KindSelect
+		return hasRows && c.link.name.Is(role) && isWatched[m.event.Fingerprint]
+	})
+}
+
 // HoldRequestWhere holds back the first request on the link that the function selects, until Release is called. The function
 // gets the number of the request's connection. The Board calls it while it holds its lock.
 func (b *Board) HoldRequestWhere(name faults.Link, selects func(conn int, request label.Label) bool) *MessageHold {

@@ -50,8 +50,7 @@ func (c sagaChecks) finishedWithoutEvent(outbox string) bool {
 	delivery, commits := c.firstDelivery(), c.consumerCommits()
 	hasRow := slices.ContainsFunc(commits, func(tx history.Transaction) bool { return addsRowTo(tx, outbox) })
 	hasEffect := slices.ContainsFunc(commits, func(tx history.Transaction) bool { return slices.ContainsFunc(tx.Changes(), t.view.IsEffect) })
-	hasUnjudgedWork := len(commits) > 0 && len(t.view.Trial.ConsumersOf(delivery.Program())) == 0
-	if hasRow || !hasEffect && !hasUnjudgedWork {
+	if hasRow || !hasEffect {
 		return false
 	}
 	return t.exchanges.Any(func(x *history.Exchange) bool {

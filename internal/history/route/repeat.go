@@ -2,6 +2,8 @@ package route
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
@@ -61,6 +63,15 @@ func (r *Route) Repeat(request manifest.Request, l Lesson) (_ *Route, obstacle s
 	repeated.learnEffects(l) // many events show more than one, for example that a value or a row is new only the first time
 	repeated.dropWaived()
 	return &repeated, ""
+}
+
+// NoteUnconfirmedBy names the consumers that only the route's own trials judge. The result of [Route.Repeat] may be nil.
+func (r *Route) NoteUnconfirmedBy(repeated *Route) {
+	for _, program := range slices.Sorted(maps.Keys(r.Effects)) {
+		if repeated != nil && repeated.Effects[program] == nil {
+			r.LeftOut = lists.AppendNew(slices.Clip(r.LeftOut), fmt.Sprintf("the work of %s in batches, because it was not the same for each repeat", program))
+		}
+	}
 }
 
 // namesIn returns each field of the event whose value a new row has. The keys come first.

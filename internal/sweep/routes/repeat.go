@@ -59,6 +59,7 @@ func (l *lesson) repeatWith(ctx context.Context, job lessonJob, request manifest
 	if err == nil {
 		seen.DuplicatedByProgram = l.DuplicatedByProgram
 		l.judged.Repeated, found.why = l.judged.Repeat(request, seen)
+		l.judged.NoteUnconfirmedBy(l.judged.Repeated)
 	}
 	return found, err
 }

@@ -96,7 +96,10 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 		if err := o.AwaitGuests(ctx); err != nil {
 			return seen, err
 		}
-		if a := o.Place(ctx, scenario.Order{Order: fmt.Sprint("o", n)}); a.Outcome != history.OK {
+		releaseJobs := o.HoldJobsOfApp()
+		a := o.Place(ctx, scenario.Order{Order: fmt.Sprint("o", n)})
+		releaseJobs()
+		if a.Outcome != history.OK {
 			failure := cmp.Or(a.TargetError, &trial.TargetError{What: a.Reason})
 			failure.What = strings.ReplaceAll(failure.What, request.Name(), l.Name) // the path may hold a credential
 			return seen, failure

@@ -35,6 +35,8 @@ class Handler(BaseHTTPRequestHandler):
             add_event(db, "Wrapped", ref)
         db.run("COMMIT")
         db.close()
+        if "billing" in sys.argv:
+            time.sleep(0.5)  # the relay is quicker than the answer
         self.send_response(200)
         self.end_headers()
 
@@ -57,7 +59,7 @@ def relay() -> None:
                 count(db, event_id, kind, ref)
             elif "local" not in sys.argv:
                 if "billing" in sys.argv:
-                    bill(db, ref)
+                    bill(ref)
                 publish(event_id, kind, ref)
                 db.run("DELETE FROM outbox WHERE id = %s", event_id)
             elif kind == "Placed" or BUG != "failing-handler":
@@ -65,9 +67,11 @@ def relay() -> None:
         time.sleep(0.1)
 
 
-def bill(db: pg.Connection, ref: str) -> None:
+def bill(ref: str) -> None:
+    db = pg.Connection(DATABASE)
     if BUG == "bills-each-attempt" or not db.run("SELECT 1 FROM activity WHERE ref = %s", ref):
         db.run("INSERT INTO activity VALUES (%s)", ref)
+    db.close()
 
 
 def count(db: pg.Connection, event_id: str, kind: str, ref: str) -> None:
