@@ -19,9 +19,6 @@ import (
 // SpaceDeliveries gives the consumers their next messages one at a time, until stop is called. A worker that has fetched several
 // jobs at once does not show which of them a commit belongs to.
 func (o *Observed) SpaceDeliveries(ctx context.Context) (stop func()) {
-	o.mu.Lock()
-	first := len(o.delivered)
-	o.mu.Unlock()
 	ctx, cancel := context.WithCancel(ctx)
 	o.Instances.BeforeAppCall.Store(new(func() { o.awaitTurnAtApp(ctx) }))
 	o.deliveryHolds, o.timeOfHosts = nil, map[faults.Role][]footprint.Span{}
@@ -38,9 +35,6 @@ func (o *Observed) SpaceDeliveries(ctx context.Context) (stop func()) {
 		cancel()
 		spacing.Wait()
 		for _, s := range spacers {
-			o.mu.Lock()
-			postponeDeliveries(o.delivered[first:], s.role, s.releasedAt)
-			o.mu.Unlock()
 			if len(s.timeOfHost) > 0 {
 				o.timeOfHosts[s.role] = s.timeOfHost
 			}
@@ -51,9 +45,8 @@ func (o *Observed) SpaceDeliveries(ctx context.Context) (stop func()) {
 // spacer holds back each delivery to a role until the service is idle. An app or a relay thus shows what it commits without its guest.
 type spacer struct {
 	*Observed
-	role       faults.Role
-	holds      []*wire.DeliveryHold
-	releasedAt []time.Duration
+	role  faults.Role
+	holds []*wire.DeliveryHold
 	// timeOfHost is [route.Activity.TimeOfHosts].
 	timeOfHost []footprint.Span
 }
@@ -62,7 +55,7 @@ func (o *Observed) newSpacer(role faults.Role) *spacer {
 	const maxToConsumers, maxToHost = 21, 64
 	s, first, end := &spacer{Observed: o, role: role}, 0, maxToHost
 	if role == faults.Consumer { // its commits are its own, so its first message need not wait
-		s.releasedAt, first, end = []time.Duration{0}, 1, maxToConsumers
+		first, end = 1, maxToConsumers
 	}
 	for n := first; n < end; n++ {
 		s.holds = append(s.holds, o.trial.proxyBoard.HoldDeliveryAfter(role, n))
@@ -87,7 +80,6 @@ func (s *spacer) deliver(ctx context.Context, hold *wire.DeliveryHold) {
 	const longestJob = 10 * time.Second
 	if s.role == faults.Consumer {
 		s.AwaitIdle(ctx, longestJob)
-		s.releasedAt = append(s.releasedAt, s.Elapsed())
 		return
 	}
 	s.busyHostCount.Add(1)
@@ -95,7 +87,6 @@ func (s *spacer) deliver(ctx context.Context, hold *wire.DeliveryHold) {
 	patience, cancel := context.WithTimeout(ctx, outlook.AnswerTime/2) // the request may be waiting for this very message, on the real clock
 	defer cancel()
 	s.AwaitIdle(patience, outlook.AnswerTime/2)
-	s.releasedAt = append(s.releasedAt, s.Elapsed())
 	if len(s.timeOfHost) == 0 {
 		s.timeOfHost = []footprint.Span{{To: s.Elapsed()}}
 	}
@@ -172,21 +163,6 @@ func (o *Observed) lookAtCommits(ctx context.Context, look func(route.Activity) 
 		return err
 	}
 	return look(done)
-}
-
-// postponeDeliveries gives the deliveries to a role the times at which its programs got them. The proxies saw them earlier. One that
-// no hold was left for has waited only behind those to its own program.
-func postponeDeliveries(delivered []route.Message, role faults.Role, releasedAt []time.Duration) {
-	lastByProgram := map[faults.Role]time.Duration{}
-	for i, m := range delivered {
-		if m.Program.Base() != role {
-			continue
-		}
-		if len(releasedAt) > 0 {
-			lastByProgram[m.Program], releasedAt = releasedAt[0], releasedAt[1:]
-		}
-		delivered[i].At = max(m.At, lastByProgram[m.Program])
-	}
 }
 
 // HoldJobsOfApp keeps a worker inside the app from hearing that its poll has found rows, until release is called. What the worker
