@@ -18,7 +18,11 @@ func (r *Run) Path() ([]report.Hop, []report.PathStep) {
 		return status != report.Exercised && status != report.Violated
 	})
 	rec, _ := r.Recorder.recordingOfRun(plan.RunStepwise)
-	return r.hopsOf(rec).Describe(exercised)
+	hops, steps := r.hopsOf(rec).Describe(exercised)
+	if lead := r.routes.lead; lead != nil && isTransaction(lead) && len(hops) > 0 { // the harness has taken the first hop itself
+		return hops[1:], slices.DeleteFunc(steps, func(s report.PathStep) bool { return s.Hop == hops[0].Name })
+	}
+	return hops, steps
 }
 
 // asStepwiseRun returns a zero recording if a fault-free trial is large, or if its orders overlap, so that their paths cannot be

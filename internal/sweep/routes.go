@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/history/transaction"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -34,6 +35,8 @@ type Routes struct {
 	Unjudged []UnjudgedRoute
 	// Silent names the writing routes without an output. Notes say what else is not tested, and Doubts why the run cannot pass.
 	Silent, Notes, Doubts []string
+	// Splits are those of the judged transactions.
+	Splits []transaction.Split
 	// LearnRest is set if only the suspects have been learned, see [Options.TriesSuspectsFirst]. It returns all routes.
 	LearnRest func(context.Context, *Run) (Routes, error)
 }
@@ -175,7 +178,7 @@ func (r *Run) runsOf(route *trial.Route) []plan.Run {
 func shapeOf(r *trial.Route) plan.RouteShape {
 	hasOutputsToJudge := len(r.Outputs) > 0 && (r.CanFail() || r.FailsWithoutFault())
 	return plan.RouteShape{
-		Name: r.Name, HasOutputs: hasOutputsToJudge || r.HasUndoneOutboxRow, Key: r.KeyKind(),
+		Name: r.Name, IsTransaction: isTransaction(r), HasOutputs: hasOutputsToJudge || r.HasUndoneOutboxRow, Key: r.KeyKind(),
 		IsBatch: r.Name == route.NameOfBatch, IsNumbered: r.Ordering.IsNumbered, HasSeveralSubjects: r.HasSeveralSubjects(),
 		HasCalls: r.Resend.HasCalls(), HasAmount: r.Resend.HasAmount(), NeedsRetry: r.NeedsRetry(), MayKeepRolledBack: r.Resend.MayKeepRolledBack(),
 	}
@@ -309,6 +312,7 @@ func (r *Run) addRoutes(out *report.Result) {
 			out.Why = append(out.Why, route.Name+" is not judged: "+route.WhyUnjudged)
 		}
 	}
+	r.addSplitsOfTests(out)
 	out.HasBatchOfRoutes = r.routes.Batch != nil && r.whyLeftOut(plan.RunOfRoute(r.routes.Batch.Name)) == ""
 	out.SilentRoutes, out.Why, out.HasNoOrder = r.routes.Silent, append(out.Why, r.routes.Doubts...), !r.hasOrder()
 	if len(r.Options.Incidents) > 0 { // they play only the repeated route, which the path of an event names
@@ -320,6 +324,7 @@ func (r *Run) addRoutes(out *report.Result) {
 func (r *Run) lineOf(route *trial.Route) report.Route {
 	entry := route.Entry()
 	line := report.Route{Name: route.Name, Decides: entry.Decides, Owes: entry.Owes, Once: entry.Once, Key: route.KeyKind(), LeftOut: route.LeftOut}
+	line.IsTransaction = isTransaction(route)
 	for _, run := range r.runsOf(route) {
 		line.WhyUnjudged = cmp.Or(line.WhyUnjudged, r.whyLeftOut(run.Name))
 		if _, isRecorded := r.Recorder.recordingOfRun(run.Name); isRecorded && run.Scenario.Races() {

@@ -4,16 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/history/transaction"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
-
-// migrationLogPattern matches the name of a table in which a tool lists the migrations that it has applied.
-var migrationLogPattern = regexp.MustCompile(`(?i)(schema_(history|version)|migrations(history)?|databasechangelog(lock)?|(alembic|db)_version)\W?$`)
 
 // KeepSchema returns what the app has created while it started, in place of the step "schema: by app". Call it when only the app has
 // run. The result is nil if that step is cheap, or might leave something else. Neither matters for a system that is kept: the step
@@ -46,7 +43,7 @@ func (l *Live) checkHasOnlySchema(ctx context.Context) error {
 	for _, commit := range commits {
 		for _, c := range commit.Changes {
 			// The row may be a lease, which the app would give up when the schema step stops it.
-			if !migrationLogPattern.MatchString(c.SQLName) {
+			if !transaction.IsMigrationLog(c.SQLName) {
 				return fmt.Errorf("the app has written to %s", c.SQLName)
 			}
 		}

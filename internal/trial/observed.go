@@ -38,6 +38,8 @@ type Observed struct {
 	busyHostCount    atomic.Int64
 	timeOfHosts      map[faults.Role][]footprint.Span
 	forgottenCount   int
+	// fixtureSpans has the first and the end index of the commits of each [Observed.StoreFixtures].
+	fixtureSpans [][2]int
 	// stuckCountByConsumer counts the messages that a consumer has left unacknowledged through several deliveries.
 	stuckCountByConsumer map[string]int
 
@@ -110,6 +112,9 @@ func (o *Observed) messageOf(seen wire.Observation) route.Message {
 // Activity returns what the service has done since a time. Finding the authors of the commits takes a pass over the history.
 func (o *Observed) Activity(ctx context.Context, since time.Duration, withAuthors bool) (route.Activity, error) {
 	commits, err := o.trial.commitLog.RawCommits(ctx, withAuthors)
+	for _, span := range slices.Backward(o.fixtureSpans) {
+		commits = slices.Delete(commits, min(span[0], len(commits)), min(span[1], len(commits)))
+	}
 	a := route.Activity{Commits: lists.Keep(commits[min(o.forgottenCount, len(commits)):], func(c route.Commit) bool { return c.At >= since }), CallsByProgram: map[faults.Role][]footprint.Call{}}
 	for _, program := range append(manifest.Programs(o.trial.launcher.Target.Manifest, faults.Consumer), faults.App, faults.Relay) {
 		a.CallsByProgram[program] = slices.DeleteFunc(o.CallsOf(program), func(c footprint.Call) bool { return c.At < since })
@@ -130,13 +135,17 @@ func (o *Observed) Sent() []route.Message {
 }
 
 // ForgetCommits keeps those so far out of each later [Observed.Activity].
-func (o *Observed) ForgetCommits(ctx context.Context) error {
+func (o *Observed) ForgetCommits(ctx context.Context) (err error) {
+	o.forgottenCount, err = o.countCommits(ctx)
+	return err
+}
+
+func (o *Observed) countCommits(ctx context.Context) (int, error) {
 	if err := o.DB.FlushCommits(ctx); err != nil {
-		return err
+		return 0, err
 	}
 	commits, err := o.trial.commitLog.RawCommits(ctx, false)
-	o.forgottenCount = len(commits)
-	return err
+	return len(commits), err
 }
 
 // WatchPolls notes when the service asks its servers for something, until end is called. The result is [route.Pass.Polls].

@@ -18,6 +18,8 @@ type Route struct {
 	Once    []string `json:"once,omitempty"`
 	// Key says what has shown that the request has a key. It is empty if nothing has.
 	Key history.KeyKind `json:"key,omitempty"`
+	// IsTransaction means that the route is a transaction of the tests. The code that writes it has got no faults.
+	IsTransaction bool `json:"transaction,omitempty"`
 	// Races counts the trials that have sent two copies of the request at once.
 	Races int `json:"races,omitempty"`
 	// Cells counts the exercised cells. Those of a relay count for one of its routes.

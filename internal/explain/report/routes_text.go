@@ -136,6 +136,9 @@ func (r Result) routeRemarks() (texts []string) {
 			texts = append(texts, fmt.Sprintf("not judged: %s (%s)", route.Name, route.WhyUnjudged))
 		}
 	}
+	if slices.ContainsFunc(r.Routes, func(route Route) bool { return route.IsTransaction }) {
+		texts = append(texts, "no faults: the code that writes each transaction, because it has run inside your tests. A command that sends requests to the service adds them")
+	}
 	if len(r.SilentRoutes) > 0 {
 		texts = append(texts, "no output seen: "+strings.Join(r.SilentRoutes, ", "))
 	}

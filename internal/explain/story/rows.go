@@ -19,6 +19,16 @@ type rowChecks struct {
 	violationSummary string
 }
 
+func committedApart() Cause {
+	return Cause{twoTransactions, "The request commits its change and its outbox row apart, so a crash between the two leaves one without the other.",
+		"Write both on one connection, in one transaction."}
+}
+
+// OfSplitInTests returns the story of two commits that a test has made, and no trial.
+func OfSplitInTests() *Story {
+	return &Story{Cause: new(committedApart()), Sentences: []string{}, Steps: []Step{}, Ledgers: []Account{}}
+}
+
 func (c rowChecks) causeRules() []causeRule {
 	const owner, matches, inTransaction = properties.OneOwner, properties.EventMatchesRow, properties.EventInTransaction
 	isAltered := func(how history.Alteration) func() bool {
@@ -28,8 +38,7 @@ func (c rowChecks) causeRules() []causeRule {
 		return func() bool { return c.split().Kind == kind }
 	}
 	return []causeRule{
-		{inTransaction, isSplit(eventpath.CommittedApart), Cause{twoTransactions, "The request commits its change and its outbox row apart, so a crash between the two leaves one without the other.",
-			"Write both on one connection, in one transaction."}},
+		{inTransaction, isSplit(eventpath.CommittedApart), committedApart()},
 		{inTransaction, isSplit(eventpath.WriteFailed), Cause{outboxWriteFails, "The write of an outbox row fails outside the transaction of a change, so nothing else fails with it.",
 			"Correct the write, and fail the request if its event cannot be stored."}},
 		{inTransaction, isSplit(eventpath.WriteRolledBack), Cause{outboxWriteRolledBack, "The request writes an outbox row in a transaction that it never commits.",

@@ -40,3 +40,13 @@ func (t *Table) Differs(value, other string) string {
 	}
 	return value + " IS DISTINCT FROM " + other
 }
+
+// Constraints says what it takes to write a logged row of a table again.
+type Constraints struct {
+	// SQLName is that of the table in a [Change].
+	SQLName string
+	// Computed lists the columns whose values only the server can give, and Counted those that it numbers.
+	Computed, Counted []string
+	// Keys has the columns of each unique index that covers all rows and has no expression.
+	Keys [][]string
+}

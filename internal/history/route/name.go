@@ -47,6 +47,9 @@ func (n *Namer) AddRows(rows []outboxrow.Change) {
 
 // NameOf returns the name of the request's route.
 func (n *Namer) NameOf(r manifest.Request) string {
+	if r.Transaction != nil {
+		return r.Name()
+	}
 	if r.Kind() == manifest.RequestCommand {
 		words := []string{path.Base(r.Run[0])}
 		for _, word := range r.Run[1:] {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/request/har"
@@ -13,7 +14,7 @@ import (
 // This file waits for the requests of the user, or of their command.
 
 // invite says where the service is, and starts the command.
-func (r *Recorder) invite(ctx context.Context) (err error) {
+func (r *Recorder) invite(ctx context.Context) error {
 	switch r.offerCount++; {
 	case r.hasEnded.Load():
 	case r.offerCount > 1:
@@ -24,12 +25,26 @@ func (r *Recorder) invite(ctx context.Context) (err error) {
 		r.tell("record", "The service is at http://localhost:%d until %s has ended.", r.proxy.Port, r.options.Command[0])
 		spec := proc.Spec{Name: "the command after --", Argv: r.options.Command, Guard: r.session.Guard, OnLine: r.showOutput}
 		// The command outlives this start of the service.
-		r.command, err = r.proxy.StartCommand(context.WithoutCancel(ctx), spec, r.svc.Draft.Manifest.Isolate, r.session.RoleCommand)
-	}
-	if err != nil {
-		return Error{err}
+		command, err := r.proxy.StartCommand(context.WithoutCancel(ctx), spec, r.svc.Draft.Manifest.Isolate, r.session.RoleCommand)
+		if err != nil {
+			return Error{err}
+		}
+		r.command.Store(command)
 	}
 	return nil
+}
+
+func (r *Recorder) killCommand() {
+	if command := r.command.Load(); command != nil {
+		_ = command.Kill() // the guard ends what is left
+	}
+}
+
+// forgetCommand lets [Recorder.invite] start the command again.
+func (r *Recorder) forgetCommand() {
+	r.command.Store(nil)
+	r.hasEnded.Store(false)
+	r.offerCount = 0
 }
 
 func (r *Recorder) showOutput(line string) {
@@ -44,11 +59,8 @@ func (r *Recorder) awaitEnd(ctx context.Context) {
 		return
 	}
 	defer func() { r.hasEnded.Store(ctx.Err() == nil) }()
-	if r.command != nil {
-		select {
-		case <-r.command.Done():
-		case <-ctx.Done():
-		}
+	if command := r.command.Load(); command != nil {
+		r.awaitCommand(ctx, command)
 		return
 	}
 	for r.options.AwaitEnter(ctx) == nil {
@@ -60,12 +72,29 @@ func (r *Recorder) awaitEnd(ctx context.Context) {
 	}
 }
 
+// awaitCommand says now and then that it still waits, because a test runner may be watching for changed files.
+func (r *Recorder) awaitCommand(ctx context.Context, command *proc.Process) {
+	const firstReminder = time.Minute
+	for begin, pause := time.Now(), firstReminder; ; pause = time.Since(begin) {
+		select {
+		case <-command.Done():
+			return
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+		r.tell("record", "%s is still running after %v, with %s so far. init goes on only when it ends, so turn off any watch mode.",
+			r.options.Command[0], time.Since(begin).Round(time.Second), countOf(len(r.proxy.Exchanges()), "request"))
+	}
+}
+
 // commandFailure says how the command has failed, or returns "".
 func (r *Recorder) commandFailure() string {
-	if r.command == nil {
+	command := r.command.Load()
+	if command == nil {
 		return ""
 	}
-	if state := r.command.State(); state.Exited && state.Code != 0 {
+	if state := command.State(); state.Exited && state.Code != 0 {
 		return fmt.Sprintf("%s has failed (%v)", r.options.Command[0], state)
 	}
 	return ""

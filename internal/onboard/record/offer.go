@@ -39,6 +39,7 @@ type offer struct {
 	app      *target.Instance
 	end      context.CancelCauseFunc
 	player   *routes.Player // nil unless this start may serve as the pass
+	servers  commandServers
 	// appStarted is closed when the app is ready, and its port is known.
 	appStarted chan struct{}
 	// isOpen is true once the service may have got a request. restarted has the exits after which a process has started again.
@@ -66,7 +67,7 @@ const maxShownRequests = 100
 func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 	ctx, end := context.WithCancelCause(ctx)
 	o := &offer{watcher: w, recorder: r, seen: r.last.seen, app: w.Live.Instances.Get(faults.App.Instance(0)), end: end, appStarted: make(chan struct{})}
-	r.last.observed = w.Live
+	r.last.observed, o.servers.Servers = w.Live, w.Live.NewTestServers()
 	w.Live.Instances.OnRefusal(o.supplyWhileWaiting)
 	w.Live.OnExit(func(in *target.Instance) bool { return o.supplyAfterExit(ctx, in) })
 	w.BeforeRestart(func(hasWaited bool) bool { return o.supplyTopics(ctx, hasWaited) })
@@ -77,6 +78,7 @@ func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 		waiting.Wait()
 		o.withDatabase(ctx, nil) // a request may still be reading
 		o.noteProcesses()
+		o.closeServers(ctx)
 	}()
 	waiting.Go(func() { o.supplyFurtherTopics(ctx) })
 	if err := o.startAll(ctx); err != nil {
@@ -91,13 +93,28 @@ func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 	if err := o.open(ctx); err != nil {
 		return err
 	}
-	waiting.Go(func() { r.awaitEnd(ctx) })
+	for isRepeated := true; isRepeated; {
+		waiting.Go(func() { r.awaitEnd(ctx) })
+		err := o.awaitClients(ctx)
+		if err == nil {
+			isRepeated, err = o.readTests(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return o.finish(ctx)
+}
+
+// awaitClients shows what happens until the recording has ended.
+func (o *offer) awaitClients(ctx context.Context) error {
+	r := o.recorder
 	warnOfLimit := sync.OnceFunc(func() { r.tell("record", "The recording is full. Further requests work, and are left out.") })
 	for !r.hasEnded.Load() {
 		if wait.Sleep(ctx, watch.PollInterval) != nil {
 			return context.Cause(ctx)
 		}
-		if err := w.Live.Err(); err != nil {
+		if err := o.watcher.Live.Err(); err != nil {
 			return err
 		}
 		o.noteSubscriptions()
@@ -105,7 +122,7 @@ func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 			warnOfLimit()
 		}
 	}
-	return o.finish(ctx)
+	return nil
 }
 
 // noteProcesses keeps what the proxies do not show.
@@ -169,7 +186,7 @@ func (o *offer) open(ctx context.Context) error {
 		o.watcher.FinishDotenvReaders()
 	}
 	o.beginPass()
-	if r.offerCount > 0 && r.proxy.HasCommandUsedStore() {
+	if r.offerCount > 0 && r.hasUsedShared.Load() {
 		r.last.lostByRestart = "what the command has stored by itself was lost when the service restarted"
 	}
 	for _, x := range r.proxy.Attach(ctx, o, o.player.Watch) {
@@ -187,6 +204,11 @@ func (o *offer) finish(ctx context.Context) error {
 	r := o.recorder
 	if r.last.unusable = o.explainUnusable(); r.last.unusable != nil || r.shouldRepeatCommand() {
 		return o.watcher.Live.Err()
+	}
+	if r.hasOwnServers() {
+		if err := o.player.PlayTests(ctx, *r.tests.Load()); err != nil {
+			return cmp.Or(context.Cause(ctx), err)
+		}
 	}
 	return o.watchLateWork(ctx)
 }
@@ -215,8 +237,8 @@ func (o *offer) watchLateWork(ctx context.Context) error {
 
 func (o *offer) explainUnusable() error {
 	r := o.recorder
-	unusable := whyUnusable(r.proxy.Exchanges())
-	if unusable == nil {
+	unusable, tests := whyUnusable(r.proxy.Exchanges()), r.tests.Load()
+	if unusable == nil || r.hasOwnServers() && len(tests.Scripts) > 0 {
 		return nil
 	}
 	exchanges := r.proxy.Exchanges()
@@ -224,6 +246,8 @@ func (o *offer) explainUnusable() error {
 	defer o.reading.Unlock()
 	if len(exchanges) == 0 && o.requestCount > 0 {
 		return Error{fmt.Errorf("the service answered no request before its client gave up\n%s", o.app.LogTail())}
+	} else if len(exchanges) == 0 && tests != nil && tests.WhyUnusable() != "" {
+		return Error{errors.New(tests.WhyUnusable())}
 	} else if len(exchanges) == 0 {
 		return Error{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port", r.proxy.Port)}
 	}
@@ -240,11 +264,6 @@ func (o *offer) explainUnusable() error {
 // Dial implements [capture.Service].
 func (o *offer) Dial(ctx context.Context) (net.Conn, error) { return o.app.Dial(ctx) }
 
-// DialLike implements [capture.Service].
-func (o *offer) DialLike(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
-	return o.app.DialLike(ctx, a)
-}
-
 // Folders implements [capture.Isolated].
 func (o *offer) Folders() isolate.Folders { return o.app.Folders() }
 
@@ -256,6 +275,9 @@ func (o *offer) CountChanges() int { return o.app.CountChanges() }
 
 // Watch implements [capture.Service]. It prints the request, or ends this start if another might serve the request better.
 func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
+	if !o.admitsRequest(ctx) {
+		return
+	}
 	if x.IsWrite() {
 		o.openWrites.Add(1)
 		defer o.openWrites.Add(-1)

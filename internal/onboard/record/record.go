@@ -50,7 +50,8 @@ type Recorder struct {
 	options  Options
 	session  *session.Session
 	proxy    *capture.Proxy
-	command  *proc.Process
+	command  atomic.Pointer[proc.Process]
+	commandState
 	// offerCount counts the starts that have got requests of this recording.
 	offerCount int
 	last       offerEnd
@@ -129,13 +130,11 @@ func (r *Recorder) portOfClients() int {
 
 // Close ends the command, and frees the port.
 func (r *Recorder) Close() {
-	if r.command != nil {
-		_ = r.command.Kill() // the guard ends what is left
-	}
-	if r.proxy != nil {
+	if r.killCommand(); r.proxy != nil {
 		r.proxy.Close()
 	}
-	r.command, r.proxy = nil, nil
+	r.command.Store(nil)
+	r.proxy = nil
 }
 
 // Record takes the requests, and frees the port. Unless the service has failed, the draft then describes the processes and the servers
@@ -174,7 +173,7 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (result Resul
 
 // endRequests closes the port, and returns what its clients have done.
 func (r *Recorder) endRequests() (result Result) {
-	result.CommandFailure = r.commandFailure()
+	result.CommandFailure, result.HasOwnServers = r.commandFailure(), r.hasOwnServers()
 	if result.CommandFailure != "" {
 		r.tell("record", "%s. The requests so far are tested, but no run can pass until it succeeds.", result.CommandFailure)
 	}
@@ -359,10 +358,11 @@ func (r *Recorder) record(ctx context.Context) (*watch.Findings, error) {
 			r.passesFailures = true
 			r.tell(service.LabelRetry, "The service seems to lack nothing that init can supply, so the recording goes on.")
 		case found.Failure == nil && r.shouldRepeatCommand():
-			r.tell(service.LabelRetry, "The command may have failed because the service was restarted, so it runs once more.")
+			r.tell(service.LabelRetry, "The command may have failed because %s, so it runs once more.", r.whyDisturbed())
 			r.proxy.Forget()
-			r.hasEnded.Store(false)
-			r.command, r.offerCount, r.commandRepeats = nil, 0, r.commandRepeats+1
+			r.forgetCommand()
+			r.tests.Store(nil)
+			r.commandRepeats++
 			r.wasDisturbed.Store(false)
 		default:
 			return found, nil
@@ -372,8 +372,15 @@ func (r *Recorder) record(ctx context.Context) (*watch.Findings, error) {
 
 // shouldRepeatCommand may be true several times, because each run of the command may get as far as the next missing receiver.
 func (r *Recorder) shouldRepeatCommand() bool {
-	mayBeOurFault := r.offerCount > 1 || r.wasDisturbed.Load()
+	mayBeOurFault := (r.offerCount > 1 || r.wasDisturbed.Load()) && !r.hasOwnServers()
 	return r.commandFailure() != "" && mayBeOurFault && r.commandRepeats < manifest.MaxDestinations
+}
+
+func (r *Recorder) whyDisturbed() string {
+	if r.tests.Load() != nil && r.offerCount == 1 {
+		return "it did not have the service's database"
+	}
+	return "the service was restarted"
 }
 
 // tell may be called by several requests at once.

@@ -92,6 +92,7 @@ type Database interface {
 	CommitLog
 	Activity
 	Clock
+	Neighbours
 
 	// Name returns the database's name on the server.
 	Name() string
@@ -109,6 +110,8 @@ type Database interface {
 
 	// Tables lists the target's tables and their partitions.
 	Tables(ctx context.Context) ([]Table, error)
+	// Constraints has an entry for each of these tables.
+	Constraints(ctx context.Context) ([]outboxrow.Constraints, error)
 	// PrimaryKeys returns the columns of each table's primary key, by the table's name as in [outboxrow.Change].
 	PrimaryKeys(ctx context.Context) (map[string][]string, error)
 	// TableAndChildTables returns all names under which a row of the table can appear in a [outboxrow.Change].

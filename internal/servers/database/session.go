@@ -50,6 +50,8 @@ func OpenTransactionError(file int) error {
 type Client interface {
 	Begin(ctx context.Context) error
 	Exec(ctx context.Context, sql string) error
+	// QueryText runs one statement, and returns the first value of its result, or "".
+	QueryText(ctx context.Context, sql string) (string, error)
 	// ApplyNewEvents writes an effect for each event whose id the consumer has not seen, in the tables of the built-in consumer.
 	// It needs a fixed number of statements, or else a large bundle would be redelivered again and again while it is applied.
 	ApplyNewEvents(ctx context.Context, consumer string, ids []string, orderByID map[string]string) error

@@ -29,6 +29,11 @@ func (s *Stack) StartNextBroker(ctx context.Context, kind brokers.Kind) (broker.
 	return s.startOnce(string(kind), func() (broker.Broker, error) { return s.startLocalBroker(ctx, brokers.Of(kind), s.options.BrokerPool) })
 }
 
+// StartBrokerForTests starts a server that no trial uses. The caller closes it. It must not be called during another start.
+func (s *Stack) StartBrokerForTests(ctx context.Context, kind brokers.Kind) (broker.Broker, error) {
+	return s.startLocalBroker(ctx, brokers.Of(kind), nil)
+}
+
 // takeNextBroker returns nil unless [Stack.StartNextBroker] has started that kind.
 func (s *Stack) takeNextBroker(kind string) broker.Broker {
 	if s.images.hasChanged(kind) {

@@ -32,3 +32,12 @@ func AppendNew[L ~[]T, T comparable](list L, value T) L {
 	}
 	return append(list, value)
 }
+
+// Map returns the result of a function for each element.
+func Map[T, R any](list []T, convert func(T) R) []R {
+	results := make([]R, len(list))
+	for i, x := range list {
+		results[i] = convert(x)
+	}
+	return results
+}

@@ -43,6 +43,17 @@ type Request struct {
 	// ID is a field rule (header: or body:) that selects the order's id in the response to the last request of
 	// [App.Place]. The app then names the orders, and no request needs to carry a token.
 	ID string `yaml:"id,omitempty"`
+	// Transaction takes the place of all other fields in a request that a run has taken from the tests. No manifest has it.
+	Transaction Transaction `json:"-" yaml:"-"`
+}
+
+// Transaction is what a test has committed.
+type Transaction interface {
+	// Name is that of its route.
+	Name() string
+	// Write makes its changes again. The function run returns the first value of a statement's result. Unless the prefix is empty,
+	// it begins each text that must be unique.
+	Write(prefix string, run func(sql string) (string, error)) error
 }
 
 // RequestKind says how a request reaches the app. Each kind is spelled as its key in a manifest.
@@ -53,6 +64,8 @@ const (
 	RequestHTTP    RequestKind = "http"
 	RequestGRPC    RequestKind = "grpc"
 	RequestCommand RequestKind = "run"
+	// RequestTransaction has no key.
+	RequestTransaction RequestKind = "transaction"
 )
 
 // Kind returns the request's kind, or "" if none of HTTP, GRPC and Run is set.
@@ -64,6 +77,8 @@ func (r Request) Kind() RequestKind {
 		return RequestGRPC
 	case len(r.Run) > 0:
 		return RequestCommand
+	case r.Transaction != nil:
+		return RequestTransaction
 	}
 	return ""
 }
@@ -72,6 +87,9 @@ func (r Request) Kind() RequestKind {
 func (r Request) Name() string {
 	if r.Kind() == RequestCommand {
 		return "the command " + r.Run[0]
+	}
+	if r.Transaction != nil {
+		return r.Transaction.Name()
 	}
 	return r.HTTP + r.GRPC
 }
@@ -92,7 +110,7 @@ func (r Request) Accepts(status int) bool {
 	if len(r.Accepted) > 0 {
 		return slices.Contains(r.Accepted, status)
 	}
-	if r.Kind() == RequestGRPC || r.Kind() == RequestCommand {
+	if r.Kind() != RequestHTTP && r.Kind() != "" {
 		return status == 0
 	}
 	return status >= 200 && status <= 299

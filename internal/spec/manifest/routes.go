@@ -20,6 +20,8 @@ type Requests struct {
 	Run  []string `yaml:"run,omitempty"`
 	Dir  string   `yaml:"dir,omitempty"`
 	Port int      `yaml:"port,omitempty"`
+	// Servers says whose databases and brokers the command gets. The default is [SharedServers].
+	Servers TestServers `json:",omitempty" yaml:"servers,omitempty"`
 	// File is a recording that init has stored.
 	File string `yaml:"file,omitempty"`
 	// Send lists them.
@@ -27,6 +29,16 @@ type Requests struct {
 	// Waives is like [Route.Waives] for all routes, and for what the service does without any of them.
 	Waives []string `json:",omitempty" yaml:"waives,omitempty"`
 }
+
+// TestServers says where the connections of a test command lead.
+type TestServers string
+
+const (
+	// SharedServers are the service's, which the command may fill before it sends its requests.
+	SharedServers TestServers = "shared"
+	// OwnServers are for tests that run the service's code themselves. Their transactions become routes.
+	OwnServers TestServers = "own"
+)
 
 // Route is what the manifest says about one kind of request. A run learns each key that is left out.
 type Route struct {
@@ -166,7 +178,11 @@ func checkRequestSource(t Target, f *problemList) {
 		f.add("requests", "write exactly one of run (your test command), file (a stored recording) and send (a list of requests)")
 	case HasPipedApp(t.Manifest):
 		f.add("requests", "the app takes no requests, because it has stdio or sql; leave one of them out")
-	case len(r.Run) > 0 && r.Port == 0, r.Port < 0, r.Port > math.MaxUint16:
+	case r.Servers != "" && r.Servers != SharedServers && r.Servers != OwnServers:
+		f.add("requests.servers", "%q is unknown; write %s or %s", r.Servers, SharedServers, OwnServers)
+	case r.Servers == OwnServers && (len(r.Run) == 0 || !t.Isolate):
+		f.add("requests.servers", "only a test command in isolation can have servers of its own; write requests.run and isolate: true, or leave the key out")
+	case len(r.Run) > 0 && r.Port == 0 && r.Servers != OwnServers, r.Port < 0, r.Port > math.MaxUint16:
 		f.add("requests.port", "write the port to which the requests are sent, from 1 to %d", math.MaxUint16)
 	case len(r.Run) == 0 && r.Dir != "":
 		f.add("requests", "dir belongs to run; leave it out")

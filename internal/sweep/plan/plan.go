@@ -60,6 +60,14 @@ func New(recordings []Recording, o Options) (p Plan) {
 // ForRun derives the cells of one recording. They do not depend on the other recordings, so a sweep can test them
 // while it still records other runs.
 func ForRun(rec Recording, o Options) RunPlan {
+	p := planOfRun(rec, o)
+	if o.RouteByName[rec.Run.Scenario.Route].IsTransaction {
+		p.Cells = withoutCellsOfWriter(p.Cells, rec, o)
+	}
+	return p
+}
+
+func planOfRun(rec Recording, o Options) RunPlan {
 	if _, isRouteRun := RouteOfRun(rec.Run.Name); isRouteRun {
 		return routePlan(rec, o)
 	}

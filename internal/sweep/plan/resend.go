@@ -41,6 +41,8 @@ type RouteShape struct {
 	HasAmount bool
 	// MayKeepRolledBack means that a request without a key moves an amount, which a rollback must not leave in the app's memory.
 	MayKeepRolledBack bool
+	// IsTransaction means that the harness commits the request's rows, so that a fault there would test none of the service's code.
+	IsTransaction bool
 	// NeedsRetry means that no fault may hit the request, unless the sender then tries again.
 	NeedsRetry bool
 }

@@ -222,3 +222,22 @@ func firstAndLastOfEachSeries(all history.Exchanges) history.Exchanges {
 		return seen[key] <= maxFirst || seen[key] == total[key]
 	})
 }
+
+// withoutCellsOfWriter leaves out the faults of the connections on which the harness has committed a transaction of the tests. A row
+// of the catalogue stays, because its fault only begins there.
+func withoutCellsOfWriter(cells []Cell, rec Recording, o Options) []Cell {
+	run, isOfWriter := parseForOptions(rec, o), map[int]bool{}
+	view := run.traffic.View
+	for _, call := range view.Calls {
+		if commits := view.TransactionsOf(call.Call.Order); len(commits) > 0 {
+			isOfWriter[commits[0].CommittedBy.Conn] = true
+		}
+	}
+	return slices.DeleteFunc(cells, func(c Cell) bool {
+		if c.Fault.At == nil || c.CatalogueRowName != "" {
+			return false
+		}
+		i := run.exchangeIndexOf(*c.Fault.At)
+		return i >= 0 && isOfWriter[run.exchanges[i].Conn]
+	})
+}

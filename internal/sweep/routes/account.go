@@ -30,6 +30,7 @@ func (f *finder) accountForPass() {
 			found.Unjudged = append(found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: f.whyMissing(name)})
 		}
 	}
+	f.accountForTests()
 	found.Doubts = append(found.Doubts, f.doubtsAboutPass()...)
 	for _, name := range f.crowdedNames {
 		found.Doubts = append(found.Doubts, describeCrowded(name))
@@ -40,6 +41,9 @@ func (f *finder) accountForPass() {
 	}
 	if len(found.Judged)+len(found.Unjudged) == 0 && manifest.HasOnlyRoutes(f.run.Target.Manifest) {
 		found.Doubts = append(found.Doubts, "no request has led to a message, a call or a mail that can be judged")
+		if why := f.tests.WhyUnusable(); why != "" && f.run.Target.Requests.Servers == manifest.OwnServers {
+			found.Doubts = append(found.Doubts, why)
+		}
 		for _, name := range slices.Sorted(maps.Keys(f.failureByName)) {
 			found.Doubts = append(found.Doubts, name+" has failed"+f.failureByName[name])
 		}

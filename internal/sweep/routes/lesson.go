@@ -236,8 +236,9 @@ func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
 	if l.while != "" {
 		r.ForgetOutputsOfFirstChange()
 	}
-	// A pipe has no client that retries, and no client would repeat two requests.
-	if isOfJobs || len(l.companions) > 0 || manifest.IsPipedOrder(l.request) {
+	// A pipe and a transaction have no client that retries, and no client would repeat two requests.
+	hasNoClient := manifest.IsPipedOrder(l.request) || l.request.Transaction != nil
+	if isOfJobs || len(l.companions) > 0 || hasNoClient {
 		return r, nil
 	}
 	return r, r.LearnResend(l.Lesson, l.request, entry)

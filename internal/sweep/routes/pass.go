@@ -72,6 +72,8 @@ type playback struct {
 	crowdedNames []string
 	// playedNames has each route with a request that has worked.
 	playedNames []string
+	// tests is zero unless the command has had servers of its own.
+	tests Tests
 }
 
 // Player passes the requests on, one at a time, and keeps the state before each new kind.

@@ -2,7 +2,9 @@ package routes
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"os"
 	"strings"
 	"sync"
@@ -10,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/request/har"
@@ -17,6 +20,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial/capture"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/trial/testservers"
 )
 
 // source is the manifest's key requests.
@@ -27,7 +31,7 @@ type source struct {
 }
 
 func (s source) sendAll(ctx context.Context, p *Player) error {
-	app := service{p, p.live.Instances.Get(faults.App.Instance(0)), s.secrets}
+	app := service{player: p, Instance: p.live.Instances.Get(faults.App.Instance(0)), secrets: s.secrets}
 	for _, r := range s.Requests.Send {
 		p.WatchListed(ctx, r, func() manifest.Request {
 			s.send(ctx, app, r)
@@ -74,6 +78,20 @@ func (s source) playFile(ctx context.Context, app service) error {
 }
 
 func (s source) runCommand(ctx context.Context, app service) error {
+	p := app.player
+	app.servers, app.hasOwnServers = p.live.NewTestServers(), s.Requests.Servers == manifest.OwnServers
+	var tests Tests
+	err := s.awaitCommand(ctx, app)
+	if err == nil && app.hasOwnServers {
+		tests, err = ReadTests(ctx, p.live, app.servers)
+	}
+	if err := errors.Join(err, app.servers.Close(context.WithoutCancel(ctx))); err != nil {
+		return err
+	}
+	return p.PlayTests(ctx, tests)
+}
+
+func (s source) awaitCommand(ctx context.Context, app service) error {
 	call, err := manifest.NewCall(manifest.Request{Run: s.Requests.Run}, manifest.Addresses{})
 	if err != nil {
 		return errorOfRequests("correct the command", "requests.%v", err)
@@ -131,6 +149,17 @@ type service struct {
 	player *Player
 	*target.Instance
 	secrets *secret.Set
+	// servers is nil without a command.
+	servers       *testservers.Servers
+	hasOwnServers bool
+}
+
+// DialLike implements [capture.Service].
+func (s service) DialLike(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
+	if s.hasOwnServers {
+		return s.servers.Dial(ctx, a)
+	}
+	return s.servers.DialShared(ctx, a, s.player.live.Instances)
 }
 
 // Watch implements [capture.Service].

@@ -32,7 +32,7 @@ const maxRequestBytes = har.MaxBytes / 2
 type Service interface {
 	// Dial connects to the service. The proxy reaches nothing else, whatever host a request names.
 	Dial(context.Context) (net.Conn, error)
-	// DialLike connects to the server that the service would reach with such an attempt.
+	// DialLike connects a test command to the database or the broker that takes the place of the one which it has dialed.
 	DialLike(context.Context, isolate.Attempt) (net.Conn, error)
 	// CountChanges returns a number that grows with each commit and each message.
 	CountChanges() int
@@ -43,11 +43,10 @@ type Service interface {
 
 // Proxy passes requests on to a service, and records them.
 type Proxy struct {
-	Port         int
-	server       *http.Server
-	serving      sync.WaitGroup
-	usedPort     atomic.Int64
-	hasUsedStore atomic.Bool
+	Port     int
+	server   *http.Server
+	serving  sync.WaitGroup
+	usedPort atomic.Int64
 	// network is that of [Proxy.StartCommand], or nil.
 	network *isolate.Namespace
 
@@ -110,6 +109,7 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 		ctx, cancel := context.WithCancel(s.ctx)
 		context.AfterFunc(r.Context(), cancel)
 		var response *http.Response
+		err = errors.New("the request was not passed on")
 		s.Watch(s.ctx, &x, func() { response, err = s.send(ctx, &x) }) //nolint:bodyclose // the caller closes it, or else the context does
 		if p.keep(s, &x, response) {
 			return response, err

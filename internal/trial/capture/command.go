@@ -13,7 +13,7 @@ import (
 )
 
 // StartCommand starts a test command. If the service is isolated, the command gets a network in which each database and each broker
-// is the service's, because tests fill and empty them. All other connections lead where they would without it.
+// is that of [Service.DialLike], because tests fill and empty them. All other connections lead where they would without it.
 // It also shares the service's overlays, because tests write files for the service and read those that it has written.
 func (p *Proxy) StartCommand(ctx context.Context, command proc.Spec, isIsolated bool, self isolate.SelfCommand) (_ *proc.Process, err error) {
 	if outer.IsInside() { // only the user's machine has the command, and there it cannot be isolated
@@ -67,12 +67,8 @@ func (p *Proxy) dialForCommand(ctx context.Context, a isolate.Attempt) (net.Conn
 	if err != nil {
 		return nil, err
 	}
-	p.hasUsedStore.Store(true)
 	return s.DialLike(ctx, a)
 }
-
-// HasCommandUsedStore reports whether the command has connected to a database or a broker. No recording has what it did there.
-func (p *Proxy) HasCommandUsedStore() bool { return p.hasUsedStore.Load() }
 
 // dialOnHost takes a command's first requests for the service's if nothing listens at their port, which the folder may not show.
 func (p *Proxy) dialOnHost(ctx context.Context, a isolate.Attempt) (net.Conn, error) {

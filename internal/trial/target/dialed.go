@@ -9,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -63,6 +64,11 @@ func (g *Group) databasesDialedBy(roles ...faults.Role) (all []DialedDatabase) {
 		return real
 	}
 	return all
+}
+
+// DatabaseNames returns the names by which the app and the relay have logged in to their database.
+func (g *Group) DatabaseNames() []string {
+	return lists.Map(g.databasesDialedBy(faults.App, faults.Relay), func(d DialedDatabase) string { return d.Name })
 }
 
 // MergedDatabase says that a consumer has dialed another database than the app, and that isolate has led both to the same one.

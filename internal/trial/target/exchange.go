@@ -84,6 +84,9 @@ func (e exchange) roundTrip(ctx context.Context) (response Response, stderr stri
 		}
 		defer stop()
 	}
+	if e.Kind() == manifest.RequestTransaction {
+		return Response{}, "", e.commitTransaction(ctx)
+	}
 	call, err := manifest.NewCall(e.Request, e.addresses)
 	if err != nil {
 		return Response{}, "", &notSentError{err.Error(), fixRequest}
@@ -110,6 +113,8 @@ func (e exchange) describeStatus(response Response) string {
 		return fmt.Sprintf("exit status %d", response.Status)
 	case manifest.RequestGRPC:
 		return describeGRPCCode(response.Status)
+	case manifest.RequestTransaction:
+		return "committed"
 	}
 	return e.describeHTTPStatus(response)
 }

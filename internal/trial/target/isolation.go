@@ -116,7 +116,7 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 	if err != nil {
 		return err
 	}
-	toBroker := brokerLogin(s.brokerKind(), a.Broker)
+	toBroker := BrokerLogin(s.brokerKind(), a.Broker)
 	routes := isolate.Routes{Database: isolate.Protocol(s.dialect()), Greetings: l.greetings(spec.Env)}
 	routes.HandOver = func(at isolate.Attempt, client net.Conn, firstBytes []byte, answers *isolate.Answers) {
 		entrance, logIn := s.entrances[faults.Broker], toBroker
@@ -185,8 +185,8 @@ func (s *isolation) dialect() databases.Dialect {
 
 func (s *isolation) brokerKind() brokers.Kind { return s.launcher.Stack.Broker.Descriptor().Kind }
 
-// brokerLogin returns what replaces a client's login to the broker. It returns nil for a broker that takes any client.
-func brokerLogin(kind brokers.Kind, a manifest.BrokerAddress) func(server net.Conn) io.ReadWriteCloser {
+// BrokerLogin returns what replaces a client's login to the broker. It returns nil for a broker that takes any client.
+func BrokerLogin(kind brokers.Kind, a manifest.BrokerAddress) func(server net.Conn) io.ReadWriteCloser {
 	account := login.Account{User: a.User, Password: a.Password}
 	if u, err := url.Parse(a.URL); err == nil {
 		account.Database = strings.TrimPrefix(u.Path, "/")

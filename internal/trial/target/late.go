@@ -250,7 +250,7 @@ func (g *Group) leadToBroker(d *Destination) {
 // login returns what replaces the login of a client that reaches the destination at addr. It may be nil.
 func (d *Destination) login(addr string) func(server net.Conn) io.ReadWriteCloser {
 	a := d.Stream.Address(addr)
-	return brokerLogin(d.Kind(), manifest.BrokerAddress{URL: a.URL, User: a.User, Password: a.Password})
+	return BrokerLogin(d.Kind(), manifest.BrokerAddress{URL: a.URL, User: a.User, Password: a.Password})
 }
 
 func (c serverChange) addLateDestination(ctx context.Context, name string) error {

@@ -137,7 +137,7 @@ func (in *Instance) HasNetworkClient() bool {
 		return false
 	}
 	requests := in.group.requests.requestsForOperation(history.OpPlace)
-	return len(requests) > 0 && requests[len(requests)-1].Kind() != manifest.RequestCommand
+	return len(requests) > 0 && requests[len(requests)-1].isSentToPort()
 }
 
 // HangUp closes the connections of the calls that the app has not answered yet. Their outcome is unknown.
@@ -161,7 +161,7 @@ func (c *requestCall) sendRequests(op string, o scenario.Order) (a Answer) {
 	requests := app.requestsForOperation(op)
 	a.Outcome = properties.OK
 	for i, r := range requests {
-		if r.Kind() == manifest.RequestCommand {
+		if !r.isSentToPort() {
 			c.Discard() // an app that serves one connection at a time would wait on this one, and never hear the command
 		}
 		e := exchange{request: r, app: app, instance: in, addresses: addresses, dial: c.dial}

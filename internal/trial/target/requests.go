@@ -41,6 +41,10 @@ type request struct {
 	isSuccessStatus func(status int) bool
 }
 
+func (r request) isSentToPort() bool {
+	return r.Kind() == manifest.RequestHTTP || r.Kind() == manifest.RequestGRPC
+}
+
 // wantsLogin reports whether the status says that the app does not know the caller, or does not let the caller in.
 func (r request) wantsLogin(status int) bool {
 	if r.Kind() == manifest.RequestGRPC {

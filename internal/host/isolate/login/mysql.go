@@ -73,9 +73,9 @@ func (p mysqlPacket) bytes() []byte {
 	return append(binary.LittleEndian.AppendUint32(nil, uint32(len(p.payload))|uint32(p.sequence)<<24), p.payload...)
 }
 
-// mysqlHandshake logs in with the account, and accepts whichever password the client proves. The function onLogin is told the
+// MySQLWithoutAliases logs in with the account, and accepts whichever password the client proves. The function onLogin is told the
 // client's database, and returns the one to use.
-func mysqlHandshake(a Account, onLogin func(database string) string) Handshake {
+func MySQLWithoutAliases(a Account, onLogin func(database string) string) Handshake {
 	return func(client, server io.ReadWriter) error {
 		greeting, err := readPacket(server)
 		if err != nil {

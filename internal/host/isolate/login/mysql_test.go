@@ -30,7 +30,7 @@ func loginOf(user, proof, database string, plugin authPlugin) string {
 }
 
 func mysqlToTrial(a Account) Handshake {
-	return mysqlHandshake(a, func(string) string { return a.Database })
+	return MySQLWithoutAliases(a, func(string) string { return a.Database })
 }
 
 func mysqlCases() []handshakeCase {

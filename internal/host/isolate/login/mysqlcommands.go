@@ -42,7 +42,7 @@ func (m *MySQL) HasReadLog() bool { return m.hasLogReads.Load() }
 
 // Wrap is like [Handshake.Wrap]. The function onLogin is told the database that the client names, which may be empty.
 func (m *MySQL) Wrap(server net.Conn, onLogin func(database string)) io.ReadWriteCloser {
-	handshake := mysqlHandshake(m.account, func(database string) string {
+	handshake := MySQLWithoutAliases(m.account, func(database string) string {
 		if onLogin(database); database == "" || database == "mysql" { // a program logs in there to create its own database
 			return m.account.Database
 		}

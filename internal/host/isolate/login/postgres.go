@@ -32,6 +32,8 @@ type Session struct {
 	KeepsUser bool
 	// Settings are the session's defaults as NAME=value.
 	Settings []string
+	// Database takes the place of the account's, unless it is empty.
+	Database string
 }
 
 // Postgres returns a handshake that logs in with the account, whichever user and database the client names. The client
@@ -98,6 +100,7 @@ func rewriteStartup(startup []byte, a Account, sessionFor func(user, database st
 	if session.KeepsUser {
 		a.User = user
 	}
+	a.Database = cmp.Or(session.Database, a.Database)
 	body = slices.Concat(startup[4:8], []byte("user\x00"+a.User+"\x00database\x00"+a.Database+"\x00"), body)
 	// The server reads the options from left to right, and the other parameters after them. So whatever the client sets
 	// overrides these settings, as it overrides those of a role.

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
@@ -16,6 +18,8 @@ import (
 type table struct {
 	name    string
 	columns []column
+	// columnsByKey has the columns of each unique index.
+	columnsByKey map[string][]string
 }
 
 type column struct {
@@ -73,7 +77,14 @@ func listTables(ctx context.Context, q querier, database string) (tables []table
 	}
 	type place struct{ table, column string }
 	isPrimary, isUnique, isForeign := map[place]bool{}, map[place]bool{}, map[place]bool{}
+	keysByTable := map[string]map[string][]string{}
+	for _, name := range names {
+		keysByTable[name] = map[string][]string{}
+	}
 	for _, row := range keys {
+		if own := keysByTable[row[0]]; own != nil && row[3] == "" {
+			own[row[2]] = append(own[row[2]], row[1])
+		}
 		if at := (place{row[0], row[1]}); row[3] != "" {
 			isForeign[at], isForeign[place{row[3], row[4]}] = true, true
 		} else {
@@ -90,7 +101,7 @@ func listTables(ctx context.Context, q querier, database string) (tables []table
 		})
 	}
 	for _, name := range names {
-		tables = append(tables, table{name, columnsByTable[name]})
+		tables = append(tables, table{name, columnsByTable[name], keysByTable[name]})
 	}
 	return tables, nil
 }
@@ -145,4 +156,16 @@ func (d *Database) PrimaryKeys(ctx context.Context) (map[string][]string, error)
 func (d *Database) TableAndChildTables(ctx context.Context, name string) ([]string, error) {
 	names, err := listObjects(ctx, d.server.admin, d.name, "BASE TABLE", "SYSTEM VERSIONED")
 	return slices.DeleteFunc(names, func(other string) bool { return !strings.EqualFold(other, name) }), err
+}
+
+// Constraints implements [database.Database].
+func (d *Database) Constraints(ctx context.Context) (list []outboxrow.Constraints, _ error) {
+	tables, err := listTables(ctx, d.server.admin, d.name)
+	for _, t := range tables {
+		list = append(list, outboxrow.Constraints{
+			SQLName: spellName(t.name), Keys: slices.Collect(maps.Values(t.columnsByKey)),
+			Computed: t.namesOf(func(c column) bool { return c.isGenerated }), Counted: t.namesOf(func(c column) bool { return c.isAutoIncrement }),
+		})
+	}
+	return list, err
 }

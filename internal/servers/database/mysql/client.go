@@ -40,6 +40,14 @@ func (c client) Commit(ctx context.Context) error { return c.Exec(ctx, "COMMIT")
 
 func (c client) Rollback(ctx context.Context) error { return c.Exec(ctx, "ROLLBACK") }
 
+func (c client) QueryText(ctx context.Context, sql string) (string, error) {
+	rows, err := queryTexts(ctx, c.conn, sql)
+	if err != nil || len(rows) == 0 {
+		return "", err
+	}
+	return rows[0][0], nil
+}
+
 // ApplyNewEvents marks the rows that it adds with a random number, because MySQL has no RETURNING.
 func (c client) ApplyNewEvents(ctx context.Context, consumer string, ids []string, orderByID map[string]string) error {
 	batch := rand.Int64()

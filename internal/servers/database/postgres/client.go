@@ -40,6 +40,14 @@ func (c *client) Exec(ctx context.Context, sql string) error {
 	return err
 }
 
+func (c *client) QueryText(ctx context.Context, sql string) (string, error) {
+	results, err := c.conn.PgConn().Exec(ctx, sql).ReadAll()
+	if err != nil || len(results) == 0 || len(results[0].Rows) == 0 {
+		return "", err
+	}
+	return string(results[0].Rows[0][0]), nil
+}
+
 func (c *client) ApplyNewEvents(ctx context.Context, consumer string, ids []string, orderByID map[string]string) error {
 	rows, err := c.tx.Query(ctx, `INSERT INTO outboxtest_consumer.deduplication SELECT unnest($1::text[]), $2 ON CONFLICT DO NOTHING RETURNING event_id`, ids, consumer)
 	if err != nil {

@@ -63,7 +63,7 @@ func (r *commitReader) catchUp(ctx context.Context, d *Database) error {
 		return nil
 	}
 	return d.Conn().QueryRow(ctx, "SELECT count(*) FROM pg_logical_slot_get_binary_changes($1, $2::text::pg_lsn, NULL)",
-		commitSlotPrefix+d.name, fmt.Sprintf("%X/%X", r.lastCommit>>32, uint32(r.lastCommit))).Scan(&lineCount)
+		d.commitSlot(), fmt.Sprintf("%X/%X", r.lastCommit>>32, uint32(r.lastCommit))).Scan(&lineCount)
 }
 
 // peek adds the new transactions of the slot. It tells them by their positions, because a restart may set the slot back.
@@ -71,7 +71,7 @@ func (r *commitReader) peek(ctx context.Context, d *Database) (lineCount int, _ 
 	// The option skip-empty-xacts must stay off. With it, PostgreSQL 16 and older print a message that precedes a
 	// transaction's first row outside that transaction, and print no commit for a transaction of messages alone.
 	rows, err := d.Conn().Query(ctx, `SELECT (lsn - '0/0')::bigint, xid, data
-		FROM pg_logical_slot_peek_binary_changes($1, NULL, NULL, 'include-timestamp', 'on', 'include-xids', 'off')`, commitSlotPrefix+d.name)
+		FROM pg_logical_slot_peek_binary_changes($1, NULL, NULL, 'include-timestamp', 'on', 'include-xids', 'off')`, d.commitSlot())
 	if err != nil {
 		return 0, err
 	}

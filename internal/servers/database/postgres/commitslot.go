@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,8 +58,10 @@ func (d *Database) ensureCommitSlot(ctx context.Context) error {
 	return nil
 }
 
+func (d *Database) commitSlot() string { return commitSlotPrefix + cmp.Or(d.slotSuffix, d.name) }
+
 func (d *Database) dropCommitSlot(ctx context.Context) error {
-	return d.Conn().QueryRow(ctx, "SELECT true FROM pg_drop_replication_slot($1)", commitSlotPrefix+d.name).Scan(new(bool))
+	return d.Conn().QueryRow(ctx, "SELECT true FROM pg_drop_replication_slot($1)", d.commitSlot()).Scan(new(bool))
 }
 
 // requireFreeSlots returns an error if the server has fewer free replication slots than needed.
@@ -77,7 +80,7 @@ func (d *Database) requireFreeSlots(ctx context.Context, needed int) error {
 func (d *Database) createCommitSlot(ctx context.Context, lockTimeout time.Duration) error {
 	var created bool
 	err := d.Conn().QueryRow(ctx, "SELECT pg_create_logical_replication_slot($1, 'test_decoding') IS NOT NULL FROM set_config('lock_timeout', $2, true)",
-		commitSlotPrefix+d.name, strconv.FormatInt(lockTimeout.Milliseconds(), 10)).Scan(&created)
+		d.commitSlot(), strconv.FormatInt(lockTimeout.Milliseconds(), 10)).Scan(&created)
 	switch {
 	case hasErrorCode(err, codeUndefinedFile):
 		return fmt.Errorf("the plugin test_decoding is not installed; on Fedora it is in the package postgresql-contrib: %w", err)

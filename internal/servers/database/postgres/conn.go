@@ -64,8 +64,14 @@ func (c *Conn) release(conn *pgx.Conn) {
 
 func (c *Conn) close() {
 	c.mu.Lock()
-	defer c.mu.Unlock()
 	c.isClosed = true
+	c.mu.Unlock()
+	c.closeIdle()
+}
+
+func (c *Conn) closeIdle() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for _, conn := range c.idleConns {
 		closeConn(conn)
 	}

@@ -29,6 +29,8 @@ type Database struct {
 	promoted      atomic.Pointer[Server] // see [Database.Primary]
 	// ownTransactions has the ids (uint32) of the transactions in which the harness changed the target's rows.
 	ownTransactions sync.Map
+	// slotSuffix takes the place of the name in that of the commit slot, unless it is empty.
+	slotSuffix string
 }
 
 // reserveDatabaseName chooses the name for a database that is about to be created. On an external server it also tells

@@ -57,6 +57,12 @@ func (n *loginNames) statements() []string {
 	return slices.Sorted(maps.Keys(n.created))
 }
 
+func (n *loginNames) forget(isUndone func(statement string) bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	maps.DeleteFunc(n.created, func(statement string, _ bool) bool { return isUndone(statement) })
+}
+
 func (p *Server) createLoginNamesBy(ctx context.Context, statements []string) error {
 	const duplicateRole, duplicateDatabase = "42710", "42P04"
 	names := &p.loginNames

@@ -105,7 +105,7 @@ func (d *Database) moveTables(ctx context.Context, shift database.TimeShift, loc
 	if err != nil {
 		return nil, err
 	}
-	tables, err := listTimedTables(ctx, tx, commitSlotPrefix+d.name)
+	tables, err := listTimedTables(ctx, tx, d.commitSlot())
 	if err == nil && locks != nil {
 		err = locks.acquire(ctx, tx, tables)
 	}

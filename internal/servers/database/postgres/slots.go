@@ -13,7 +13,7 @@ import (
 func (d *Database) Slots(ctx context.Context) ([]database.Slot, error) {
 	return queryList[database.Slot](ctx, d, "replication slots", `SELECT slot_name, active, coalesce(confirmed_flush_lsn - '0/0', 0)::bigint,
 			coalesce(restart_lsn - '0/0', 0)::bigint, coalesce(greatest(pg_current_wal_lsn() - restart_lsn, 0), 0)::bigint
-		FROM pg_replication_slots WHERE database = $1 AND slot_name <> $2 ORDER BY slot_name`, d.name, commitSlotPrefix+d.name)
+		FROM pg_replication_slots WHERE database = $1 AND slot_name <> $2 ORDER BY slot_name`, d.name, d.commitSlot())
 }
 
 // CreateSlot creates a replication slot in the database. [Database.Drop] removes it.

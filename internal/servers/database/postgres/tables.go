@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 )
 
@@ -49,4 +50,25 @@ func (d *Database) TableAndChildTables(ctx context.Context, table string) (names
 		return nil, fmt.Errorf("list the partitions of %s: %w", table, err)
 	}
 	return names, nil
+}
+
+const constraintsSQL = `SELECT format('%I.%I', nspname, relname),
+		ARRAY(SELECT attname::text FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+			WHERE attrelid = c.oid AND (attgenerated <> '' OR pg_get_expr(adbin, adrelid) ~ 'txid_current|pg_current_(xact|wal)')),
+		ARRAY(SELECT attname::text FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+			WHERE attrelid = c.oid AND (attidentity <> '' OR pg_get_expr(adbin, adrelid) ~ '^nextval\(')),
+		(SELECT jsonb_agg(ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY (indkey[:indnkeyatts - 1])))
+			FROM pg_index WHERE indrelid = c.oid AND indisunique AND indpred IS NULL AND indexprs IS NULL)
+	FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind IN ('r', 'p') AND nspname !~ '^(pg_|information_schema$)'`
+
+// Constraints implements [database.Database].
+func (d *Database) Constraints(ctx context.Context) (list []outboxrow.Constraints, err error) {
+	rows, err := d.Conn().Query(ctx, constraintsSQL)
+	if err == nil {
+		list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[outboxrow.Constraints])
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list the constraints of the service's tables: %w", err)
+	}
+	return list, nil
 }

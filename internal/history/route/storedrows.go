@@ -1,0 +1,50 @@
+package route
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+)
+
+// This file says what a row is likely to be, before any message has shown it.
+
+// TableRole says how likely the rows of a table are to wait for a relay.
+type TableRole uint8
+
+// These roles are in the order of that likelihood.
+const (
+	OrdinaryTable TableRole = iota
+	// PossibleOutbox has the name of a queue, or else is polled.
+	PossibleOutbox
+	// Outbox has that name, or has the name of a queue and is polled.
+	Outbox
+)
+
+// RoleOfTable takes any row of the table. The argument isPolled says whether the idle service reads it.
+func RoleOfTable(row outboxrow.Change, isPolled bool) TableRole {
+	switch {
+	case isNamedAsOutbox(row), mayHoldOutputs(row) && isPolled:
+		return Outbox
+	case mayHoldOutputs(row), isPolled:
+		return PossibleOutbox
+	}
+	return OrdinaryTable
+}
+
+// StoredTypeOf returns the type of the event or the job that a row holds, or "".
+func StoredTypeOf(row outboxrow.Change) string {
+	ofColumn := ""
+	for _, c := range row.Row {
+		isOfEvent := typeColumnPattern.MatchName(c.Name) && !strings.Contains(strings.ToLower(c.Name), "aggregate")
+		if isOfEvent && typeValuePattern.MatchString(c.Value) {
+			ofColumn = cmp.Or(ofColumn, withoutIDs(c.Value))
+		}
+	}
+	return cmp.Or(typeIn(eventOfRow(row).fields), ofColumn)
+}
+
+// KindOfRow returns the same text for two rows that have been changed alike.
+func KindOfRow(row outboxrow.Change) string {
+	return strings.TrimSpace(changeOf(row).String() + " " + statesOf(row))
+}

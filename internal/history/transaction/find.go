@@ -1,0 +1,241 @@
+package transaction
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+)
+
+// Log is all that the tests have committed in one database, from its creation to its end.
+type Log struct {
+	Commits []Commit
+	// InheritedCount counts the first commits, which are those of the database's template.
+	InheritedCount int
+}
+
+// Commit is one transaction of a [Log].
+type Commit struct {
+	At      time.Time
+	Changes []outboxrow.Change
+}
+
+// Findings are what the logs show.
+type Findings struct {
+	// Scripts has one for each event, or set of events, in the order of their first commits.
+	Scripts []*Script
+	Splits  []Split
+	// Fixtures names the events that only the tests themselves seem to write.
+	Fixtures []string
+	// CommitCount counts the transactions in the service's tables.
+	CommitCount int
+}
+
+// Split is an event whose row has always been committed by itself, next to the change that it is about.
+type Split struct {
+	// Route is the name of the event's script.
+	Route, Outbox, Change string
+	// IsEventFirst means that the change has followed.
+	IsEventFirst bool
+}
+
+func (s Split) String() string {
+	order := map[bool]string{false: "after", true: "before"}[s.IsEventFirst]
+	return fmt.Sprintf("in your tests, its row in %s always commits by itself, right %s the %s that it names", s.Outbox, order, s.Change)
+}
+
+// commit is a transaction with its place in a log.
+type commit struct {
+	at   time.Time
+	rows []row
+	// before and after may be nil.
+	before, after *commit
+	// name is "" unless it adds a row that may be an event.
+	name string
+	// kind is the same for two commits that change their tables alike.
+	kind string
+	// wear grows with the signs that a relay has had its events already.
+	wear int
+}
+
+// Find reads the logs of all the tests' databases.
+func Find(logs []Log, s *Schema) (found Findings) {
+	var own []*commit
+	for _, log := range logs {
+		own = append(own, s.link(log)...)
+	}
+	found.CommitCount = len(own)
+	countByKind := map[string]int{}
+	for _, c := range own {
+		countByKind[c.kind]++
+	}
+	names, byName := groupByName(own)
+	samples := lists.Map(names, func(name string) *commit { return bestOf(byName[name], countByKind) })
+	for _, c := range samples {
+		if s.isFixture(c, samples) {
+			found.Fixtures = append(found.Fixtures, c.name)
+			continue
+		}
+		found.Scripts = append(found.Scripts, s.newScript(c))
+		if split, isSplit := s.splitOf(byName[c.name], countByKind); isSplit {
+			found.Splits = append(found.Splits, split)
+		}
+	}
+	return found
+}
+
+// link returns the log's own commits. They lead back to the inherited ones.
+func (s *Schema) link(log Log) (own []*commit) {
+	var last *commit
+	for i, logged := range log.Commits {
+		c := &commit{at: logged.At, rows: s.rowsOf(logged.Changes), before: last}
+		if len(c.rows) == 0 {
+			continue
+		}
+		if last != nil {
+			last.after = c
+		}
+		last = c
+		if i >= log.InheritedCount {
+			c.describe()
+			own = append(own, c)
+		}
+	}
+	return own
+}
+
+// NamePrefix begins the name of each script.
+const NamePrefix = "transaction "
+
+// events returns the new rows of the likeliest outbox among the commit's tables.
+func (c *commit) events() []row {
+	events := lists.Keep(c.rows, row.mayBeEvent)
+	if slices.ContainsFunc(events, row.isInOutbox) {
+		return lists.Keep(events, row.isInOutbox)
+	}
+	return events
+}
+
+func (c *commit) describe() {
+	const maxTypes = 3
+	kinds, types := map[string]bool{}, map[string]bool{}
+	for _, r := range c.rows {
+		kinds[route.KindOfRow(r.Change)] = true
+	}
+	for _, r := range c.events() {
+		subject := c.rows[max(0, slices.IndexFunc(c.rows, func(other row) bool { return !other.isInOutbox() }))]
+		types[cmp.Or(route.StoredTypeOf(r.Change), strings.TrimSpace(subject.Kind+" "+subject.Table))] = true
+		c.wear = max(c.wear, wearOf(r))
+	}
+	if len(types) > 0 {
+		sorted := slices.Sorted(maps.Keys(types))
+		c.name = NamePrefix + strings.Join(sorted[:min(len(sorted), maxTypes)], ", ")
+	}
+	c.kind = fmt.Sprint(c.name, slices.Sorted(maps.Keys(kinds)))
+}
+
+var (
+	attemptsPattern  = lazyregexp.New(`(?i)^(\w*attempts?|tries|retries|failures|executions|(attempt|retry|failure|error)_?count)$`)
+	limitPattern     = lazyregexp.New(`(?i)max|limit|left|remaining`)
+	handledPattern   = lazyregexp.New(`(?i)^(is_?)?(sent|published|processed|processing|delivered|dispatched|completed|done|failed|dead|locked|claimed|running|error)(_?(at|on|by|until))?$`)
+	statePattern     = lazyregexp.New(`(?i)(status|state)$`)
+	unsetFlagPattern = lazyregexp.New(`^(|false|0)$`)
+)
+
+// wearOf counts the attempts and the marks of an outbox row. The tests of a relay insert rows that it would give up or pass over.
+func wearOf(r row) (wear int) {
+	for _, c := range r.Row {
+		attempts, _ := strconv.Atoi(c.Value) // any other value counts none
+		switch {
+		case attemptsPattern.MatchString(c.Name) && !limitPattern.MatchString(c.Name):
+			wear += attempts
+		case handledPattern.MatchString(c.Name) && !unsetFlagPattern.MatchString(c.Value), statePattern.MatchString(c.Name) && handledPattern.MatchString(c.Value):
+			wear++
+		}
+	}
+	return wear
+}
+
+func groupByName(all []*commit) (names []string, byName map[string][]*commit) {
+	byName = map[string][]*commit{}
+	for _, c := range all {
+		if c.name != "" && byName[c.name] == nil {
+			names = append(names, c.name)
+		}
+		byName[c.name] = append(byName[c.name], c)
+	}
+	return names, byName
+}
+
+// isAlone reports whether the commit has changed nothing but outboxes.
+func (c *commit) isAlone() bool { return len(lists.Keep(c.rows, row.isInOutbox)) == len(c.rows) }
+
+// bestOf prefers what the service's own code is likeliest to have committed: a new event with its change, of the commonest kind.
+func bestOf(alike []*commit, countByKind map[string]int) *commit {
+	return slices.MinFunc(alike, func(a, b *commit) int {
+		return cmp.Or(a.wear-b.wear, lists.TrueFirst(!a.isAlone(), !b.isAlone()), countByKind[b.kind]-countByKind[a.kind])
+	})
+}
+
+// isFixture compares the sample of an event with those of the other events in its outbox. One of them is never a fixture.
+func (s *Schema) isFixture(c *commit, samples []*commit) bool {
+	others := lists.Keep(samples, func(other *commit) bool { return other.events()[0].table.Name == c.events()[0].table.Name })
+	if slices.ContainsFunc(others, func(other *commit) bool { return other.wear < c.wear }) {
+		return true
+	}
+	isAboutRow := func(x *commit) bool { return x.wear == c.wear && (!x.isAlone() || s.namesRowNearby(x)) }
+	return !isAboutRow(c) && slices.ContainsFunc(others, isAboutRow)
+}
+
+// namesRowNearby looks as far as the fixtures of one test may reach.
+func (s *Schema) namesRowNearby(c *commit) bool {
+	const maxDistance = 30
+	other := cmp.Or(c.after, c)
+	for n := 0; other != nil && n < maxDistance; n, other = n+1, other.before {
+		if _, isNamed := s.rowNamedBy(c, other); isNamed {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Schema) rowNamedBy(c, other *commit) (_ row, isNamed bool) {
+	for _, r := range other.rows {
+		if !r.isInOutbox() && slices.ContainsFunc(c.events(), func(event row) bool { return s.names(event, r) }) {
+			return r, true
+		}
+	}
+	return row{}, false
+}
+
+// splitOf takes all commits of one event. A test's fixtures are committed without the event too, so they are no split.
+func (s *Schema) splitOf(alike []*commit, countByKind map[string]int) (_ Split, isSplit bool) {
+	for _, isEventFirst := range []bool{false, true} {
+		var named row
+		countOfNeighbours := map[string]int{}
+		isBesideChange := func(c *commit) (isNamed bool) {
+			neighbour := map[bool]*commit{false: c.before, true: c.after}[isEventFirst]
+			if !c.isAlone() || neighbour == nil || neighbour.name != "" {
+				return false
+			}
+			countOfNeighbours[neighbour.kind]++
+			named, isNamed = s.rowNamedBy(c, neighbour)
+			return isNamed && (named.Adds() || !isEventFirst)
+		}
+		if len(lists.Keep(alike, isBesideChange)) < len(alike) {
+			continue
+		}
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(countOfNeighbours)), func(kind string) bool { return countOfNeighbours[kind] != countByKind[kind] }) {
+			return Split{Route: alike[0].name, Outbox: alike[0].events()[0].Table, Change: named.Kind + " " + named.Table, IsEventFirst: isEventFirst}, true
+		}
+	}
+	return Split{}, false
+}

@@ -1,0 +1,121 @@
+package record
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"sync"
+	"sync/atomic"
+
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/sweep/routes"
+	"github.com/outboxtest/outboxtest/internal/trial/testservers"
+)
+
+// This file finds out whether the command runs the service's code itself. It gets servers of its own unless it sends a request first.
+// If it has only filled them for its requests, it runs again with those of the service.
+
+// commandState outlives a start of the service.
+type commandState struct {
+	// sharesServers is true once the command is known to need the service's. hasUsedShared means that it has dialed one of those.
+	sharesServers, hasUsedShared atomic.Bool
+	// tests is nil unless the command has ended on servers of its own.
+	tests atomic.Pointer[routes.Tests]
+}
+
+// commandServers are those of one start.
+type commandServers struct {
+	*testservers.Servers
+	firstRequest sync.Once
+	// wasStoppedAtRequest means that the command was killed before the service got its first request.
+	wasStoppedAtRequest atomic.Bool
+}
+
+// DialLike implements [capture.Service].
+func (o *offer) DialLike(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
+	state := &o.recorder.commandState
+	if !state.sharesServers.Load() {
+		return o.servers.Dial(ctx, a)
+	}
+	state.hasUsedShared.Store(true)
+	return o.servers.DialShared(ctx, a, o.watcher.Live.Instances)
+}
+
+// admitsRequest lets the command keep its own servers only if its tests have already committed an event there.
+func (o *offer) admitsRequest(ctx context.Context) bool {
+	r := o.recorder
+	o.servers.firstRequest.Do(func() {
+		if !o.servers.IsUsed() {
+			r.sharesServers.CompareAndSwap(false, r.tests.Load() == nil)
+			return
+		}
+		o.withDatabase(ctx, func() {
+			tests, err := routes.ReadTests(context.WithoutCancel(ctx), r.last.observed, o.servers.Servers)
+			if err == nil && len(tests.Scripts) == 0 && !r.sharesServers.Load() {
+				o.servers.wasStoppedAtRequest.Store(true)
+				r.killCommand()
+			}
+		})
+	})
+	return !o.servers.wasStoppedAtRequest.Load()
+}
+
+// readTests follows the end of the command. It reports whether the command has been started again.
+func (o *offer) readTests(ctx context.Context) (isRepeated bool, err error) {
+	r := o.recorder
+	if !o.servers.IsUsed() || r.sharesServers.Load() {
+		return false, nil
+	}
+	o.reading.Lock()
+	tests, err := routes.ReadTests(context.WithoutCancel(ctx), r.last.observed, o.servers.Servers)
+	if o.reading.Unlock(); err != nil {
+		return false, err
+	}
+	r.tests.Store(&tests)
+	hasFailed, hasRequests := r.commandFailure() != "", len(r.proxy.Exchanges()) > 0
+	switch {
+	case o.servers.wasStoppedAtRequest.Swap(false):
+		return true, o.repeatWithSharedServers(ctx, "The command has prepared a database or a broker for its requests")
+	case hasFailed && hasRequests:
+		r.sharesServers.Store(true)
+		r.wasDisturbed.Store(true)
+	case hasFailed && len(tests.Scripts) == 0:
+		return true, o.repeatWithSharedServers(ctx, "The command has failed on servers of its own")
+	case len(tests.Scripts) > 0:
+		r.tell("tests", "They have committed %s on servers of their own. The service gets one for each event.", countOf(tests.CommitCount, "transaction"))
+	}
+	return false, o.servers.Close(context.WithoutCancel(ctx))
+}
+
+func countOf(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprint(n, " ", noun, "s")
+}
+
+func (o *offer) repeatWithSharedServers(ctx context.Context, why string) error {
+	r := o.recorder
+	r.tell(service.LabelRetry, "%s, so it runs once more with those of the service.", why)
+	r.sharesServers.Store(true)
+	r.forgetCommand()
+	if err := o.servers.Close(context.WithoutCancel(ctx)); err != nil {
+		return err
+	}
+	return r.invite(ctx)
+}
+
+// closeServers lets a command that still needs them begin anew at the next start.
+func (o *offer) closeServers(ctx context.Context) {
+	r := o.recorder
+	if o.servers.IsUsed() && r.tests.Load() == nil && !r.sharesServers.Load() {
+		r.killCommand()
+		r.proxy.Forget()
+		r.forgetCommand()
+	}
+	_ = o.servers.Close(context.WithoutCancel(ctx)) // the databases go with their server at the latest
+}
+
+// hasOwnServers reports whether the manifest needs the key requests.servers.
+func (s *commandState) hasOwnServers() bool { return s.tests.Load() != nil && !s.sharesServers.Load() }

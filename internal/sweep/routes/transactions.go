@@ -1,0 +1,99 @@
+package routes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/history/transaction"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/trial/testservers"
+)
+
+// Tests is what a command has done on servers of its own.
+type Tests struct {
+	transaction.Findings
+	// InsertedOutboxes has the tables that are named as an outbox, and that the command has tried to fill.
+	InsertedOutboxes []string
+	// Failure is [testservers.Seen.Failure].
+	Failure error
+}
+
+// ReadTests may be called while the command runs.
+func ReadTests(ctx context.Context, live *trial.Observed, servers *testservers.Servers) (Tests, error) {
+	schema, err := live.Schema(ctx)
+	if err != nil {
+		return Tests{}, err
+	}
+	seen := servers.Seen(ctx)
+	isOutbox := func(table string) bool {
+		return route.RoleOfTable(outboxrow.NewChange(outboxrow.Insert, table, table, ""), false) == route.Outbox
+	}
+	return Tests{transaction.Find(seen.Logs, schema), lists.Keep(seen.InsertedTables, isOutbox), seen.Failure}, nil
+}
+
+// WhyUnusable says why the tests have no transaction that could be a route, or returns "".
+func (t Tests) WhyUnusable() string {
+	switch {
+	case len(t.Scripts) > 0:
+		return ""
+	case t.Failure != nil:
+		return "the tests have lacked a server: " + t.Failure.Error()
+	case len(t.InsertedOutboxes) > 0:
+		return fmt.Sprintf("the tests have rolled back each row that they wrote into %s, so no relay could see one; "+
+			"give a command with tests that commit, or that send requests to the service", strings.Join(t.InsertedOutboxes, " and "))
+	}
+	return fmt.Sprintf("the tests have sent no request to the service, and none of their %d transactions has added a row to an outbox or a queue; "+
+		"give a command with tests that do, or that send requests", t.CommitCount)
+}
+
+// PlayTests commits each chosen transaction again, after the rows that it has had before it.
+func (p *Player) PlayTests(ctx context.Context, tests Tests) error {
+	p.tests = tests
+	app := p.live.Instances.Get(faults.App.Instance(0))
+	for i, script := range tests.Scripts {
+		p.awaitPause(ctx) // the workers may still need the last one's rows
+		p.mu.Lock()
+		err := p.storeFixtures(context.WithoutCancel(ctx), script, i == 0)
+		p.mu.Unlock()
+		if err != nil || ctx.Err() != nil {
+			return fmt.Errorf("store the rows that the tests had before %s: %w", script.Name(), cmp.Or(err, context.Cause(ctx)))
+		}
+		request := manifest.Request{Transaction: script}
+		p.WatchListed(ctx, request, func() manifest.Request {
+			p.live.Instances.SendSetupRequest(ctx, app, request)
+			return request
+		})
+	}
+	return nil
+}
+
+func (p *Player) storeFixtures(ctx context.Context, script *transaction.Script, isFirst bool) error {
+	if isFirst { // so no new row gets the id of a later fixture
+		if err := p.live.DB.SeparateSequences(ctx); err != nil {
+			return err
+		}
+	}
+	return p.live.StoreFixtures(ctx, script)
+}
+
+// accountForTests says what the tests have shown beyond their routes.
+func (f *finder) accountForTests() {
+	found := &f.found
+	if f.tests.Failure != nil {
+		found.Doubts = append(found.Doubts, "the tests may not have shown every route, because this has failed: "+f.tests.Failure.Error())
+	}
+	if names := f.tests.Fixtures; len(names) > 0 {
+		found.Notes = append(found.Notes, "Only the tests themselves seem to write these, so they are not tested: "+strings.Join(names, "; ")+".")
+	}
+	found.Splits = lists.Keep(f.tests.Splits, func(s transaction.Split) bool {
+		return slices.ContainsFunc(found.Judged, func(r *trial.Route) bool { return r.Name == s.Route })
+	})
+}

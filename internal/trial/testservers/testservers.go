@@ -1,0 +1,163 @@
+// Package testservers gives a test command databases and brokers of its own, and watches what it commits. Tests that run the service's
+// code in their own process expect to be alone there: the real relay would take their rows, and a real consumer their messages.
+package testservers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"sync/atomic"
+
+	"github.com/outboxtest/outboxtest/internal/history/transaction"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/host/isolate/login"
+	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/servers/stack"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+)
+
+// Servers starts each server when the command first dials it. It is safe for concurrent use.
+type Servers struct {
+	stack     *stack.Stack
+	target    manifest.Target
+	databases *ownDatabases
+
+	isUsed, isClosed, hasDroppedShared atomic.Bool
+
+	mu           sync.Mutex
+	brokerByKind map[brokers.Kind]*ownBroker
+}
+
+type ownBroker struct {
+	broker.Broker
+	// logIn may be nil.
+	logIn func(net.Conn) io.ReadWriteCloser
+}
+
+// New returns servers whose databases begin with the tables of the trial's. The caller must close them.
+func New(s *stack.Stack, db database.Database, t manifest.Target) *Servers {
+	return &Servers{stack: s, target: t, databases: newOwnDatabases(s.Database, db), brokerByKind: map[brokers.Kind]*ownBroker{}}
+}
+
+// IsUsed reports whether the command has dialed any of the servers.
+func (s *Servers) IsUsed() bool { return s.isUsed.Load() }
+
+// Dial takes an attempt for which [isolate.IsToStore] is true.
+func (s *Servers) Dial(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
+	if s.isClosed.Load() {
+		return nil, net.ErrClosed
+	}
+	s.isUsed.Store(true)
+	if a.IsToDatabase() {
+		return s.dialDatabase(ctx, a)
+	}
+	b, err := s.brokerFor(ctx, brokers.Kind(a.Protocol))
+	if err != nil {
+		return nil, err
+	}
+	socket, err := new(net.Dialer).DialContext(ctx, "tcp", b.Addr())
+	if err != nil || b.logIn == nil {
+		return socket, err
+	}
+	server := b.logIn(socket)
+	return &conn{Conn: socket, server: server, writer: server}, nil
+}
+
+func (s *Servers) dialDatabase(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
+	d := s.stack.Database.Descriptor()
+	if a.Protocol != isolate.Protocol(d.Dialect) {
+		return nil, fmt.Errorf("the service has no %s", a.Protocol.DisplayName())
+	}
+	socket, err := new(net.Dialer).DialContext(ctx, "tcp", s.stack.Database.Addr())
+	if err != nil {
+		return nil, err
+	}
+	session, account := &session{databases: s.databases, port: a.Port}, login.Account{}
+	account.User, account.Password = s.stack.Database.Credentials()
+	handshake := login.Postgres(account, func(user, name string) login.Session { return session.logIn(ctx, user, name) })
+	if d.Dialect == databases.MySQLDialect {
+		handshake = login.MySQLWithoutAliases(account, func(name string) string { return session.logIn(ctx, "", name).Database })
+	}
+	server := handshake.Wrap(socket)
+	watched := login.WatchStatements(server, d.Dialect, func(sql string) { session.prepareFor(ctx, sql) })
+	return &conn{Conn: socket, server: server, writer: watched, onClose: sync.OnceFunc(session.end)}, nil
+}
+
+// brokerFor gives the service's kind of broker the service's topics, which the tests may expect to exist.
+func (s *Servers) brokerFor(ctx context.Context, kind brokers.Kind) (*ownBroker, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if known := s.brokerByKind[kind]; known != nil {
+		return known, nil
+	}
+	started, err := s.stack.StartBrokerForTests(ctx, kind)
+	if err != nil {
+		return nil, s.databases.noteFailure(fmt.Errorf("start %s for the tests: %w", brokers.Of(kind).DisplayName, err))
+	}
+	var layout broker.Layout
+	if brokers.Kind(s.target.Broker.Kind) == kind {
+		layout = target.BrokerLayout(s.target)
+	}
+	stream, err := started.NewStream(ctx, layout)
+	if err != nil {
+		return nil, s.databases.noteFailure(errors.Join(err, started.Close()))
+	}
+	a := stream.Address(started.Addr())
+	s.brokerByKind[kind] = &ownBroker{started, target.BrokerLogin(kind, manifest.BrokerAddress{URL: a.URL, User: a.User, Password: a.Password})}
+	return s.brokerByKind[kind], nil
+}
+
+// Seen is what the command has done in its databases.
+type Seen struct {
+	Logs []transaction.Log
+	// InsertedTables has each table that an insert has named, whether or not that was committed.
+	InsertedTables []string
+	// Failure is the first reason for which the command has lacked a server, or a log may lack commits. It may be nil.
+	Failure error
+}
+
+// Seen returns what has happened so far.
+func (s *Servers) Seen(ctx context.Context) Seen { return s.databases.seen(ctx) }
+
+// Close removes all that the command has stored. A process that it has left behind gets no further server.
+func (s *Servers) Close(ctx context.Context) error {
+	s.isClosed.Store(true)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	err := s.databases.dropAll(ctx)
+	for _, b := range s.brokerByKind {
+		err = errors.Join(err, b.Close())
+	}
+	clear(s.brokerByKind)
+	return err
+}
+
+// conn is a socket whose bytes pass through a login or a watcher.
+type conn struct {
+	net.Conn
+	server io.ReadCloser
+	writer io.Writer
+	// onClose may be nil.
+	onClose func()
+}
+
+func (c *conn) Read(p []byte) (int, error) { return c.server.Read(p) }
+
+func (c *conn) Write(p []byte) (int, error) { return c.writer.Write(p) }
+
+// CloseWrite lets the server answer what a client has sent before it hung up.
+func (c *conn) CloseWrite() error { return c.Conn.(interface{ CloseWrite() error }).CloseWrite() }
+
+func (c *conn) Close() error {
+	if c.onClose != nil {
+		c.onClose()
+	}
+	return c.server.Close()
+}
