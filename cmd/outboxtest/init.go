@@ -22,6 +22,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -297,7 +298,7 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session, path
 	for _, phrase := range c.recorded.NotReproduced {
 		c.linePrinter.printLabeledLine("database", "not reproduced: %s", phrase)
 	}
-	if refused := isolate.DescribeRefused("the service", found.Attempts, brokers.Of(c.service.Draft.Manifest.Broker.Kind).Kind); refused != "" {
+	if refused := isolate.DescribeRefused("the service", c.withoutServed(found.Attempts), brokers.Of(c.service.Draft.Manifest.Broker.Kind).Kind); refused != "" {
 		c.linePrinter.printLabeledLine("refused", "%s", refused)
 	}
 	for _, merged := range found.MergedDatabases {
@@ -345,4 +346,13 @@ func (c *initCommand) describeMissing(missing []draft.Key) string {
 		lines = append(lines, line)
 	}
 	return strings.Join(lines, "\n")
+}
+
+// withoutServed leaves out the connections to the addresses for which the draft has got a destination since.
+func (c *initCommand) withoutServed(attempts []isolate.Attempt) []isolate.Attempt {
+	isServed := map[string]bool{}
+	for _, d := range c.service.Draft.Manifest.Destinations {
+		isServed[d.Address] = true
+	}
+	return lists.Keep(attempts, func(a isolate.Attempt) bool { return !isServed[a.Addr()] })
 }

@@ -41,6 +41,14 @@ func (l *Live) Schema(ctx context.Context) (*transaction.Schema, error) {
 	return transaction.NewSchema(all), nil
 }
 
+// HasPolled reports whether any process has looked for rows in the table.
+func (l *Live) HasPolled(table string) bool {
+	return history.NewView(l.History()).Exchanges().Any(func(x *history.Exchange) bool {
+		poll, mayBePoll := x.Poll()
+		return mayBePoll && poll.CanFindRows() && poll.Label.NamesTable(table)
+	})
+}
+
 // polledTables has those in which a statement has found nothing twice.
 func (l *Live) polledTables() map[string]bool {
 	isPolled, hasRun := map[string]bool{}, map[history.PollStatement]bool{}

@@ -122,8 +122,8 @@ func junitCasesForProperty(r Result, p Property) []junitCase {
 		c.Skipped = newJUnitMessage("unknown", "judged in fault-free runs only")
 	case p.Verdict == properties.Pass && p.Untested:
 		c.Skipped = newJUnitMessage("unknown", "not tested: "+whyUntested(p.Name))
-	case r.isKeptByStandIn(p):
-		c.Skipped = newJUnitMessage("unknown", "not tested: "+standInReason)
+	case r.whyPassIsEmpty(p) != "":
+		c.Skipped = newJUnitMessage("unknown", "not tested: "+r.whyPassIsEmpty(p))
 	case p.Verdict == properties.Pass:
 	case p.Verdict == properties.UnknownResult && p.Claimed:
 		c.Error = newJUnitMessage("unknown", p.unknownVerdictReasons()...)

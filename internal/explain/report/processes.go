@@ -49,26 +49,31 @@ func UnjudgedProcessLines(r Result) (lines []string) {
 	return lines
 }
 
-// isKeptByStandIn reports whether a property has passed with none of the user's consumers, and no request with a sure key.
-func (r Result) isKeptByStandIn(p Property) bool {
+// whyPassIsEmpty returns "" unless a property has passed with none of the user's code that could have broken it.
+func (r Result) whyPassIsEmpty(p Property) string {
 	hasKey := slices.ContainsFunc(r.Routes, func(x Route) bool { return x.Key == history.SureKey })
-	isUntested := r.lacksOwnConsumer() && !hasKey
-	return isUntested && p.Name == properties.AppliedOnce && p.Verdict == properties.Pass
+	hasRequest := slices.ContainsFunc(r.Routes, func(x Route) bool { return !x.IsTransaction && x.WhyUnjudged == "" })
+	isAboutRequests := slices.Contains([]string{properties.OKMeansCommitted, properties.TakesOrders, properties.WritesSurviveBrokerOutages}, p.Name)
+	switch {
+	case p.Verdict != properties.Pass:
+	case isAboutRequests && !hasRequest && slices.ContainsFunc(r.Routes, func(x Route) bool { return x.IsTransaction }):
+		return "the service has got no request"
+	case p.Name != properties.AppliedOnce, hasKey, !r.lacksOwnConsumer():
+	case r.BuiltinConsumer:
+		return "only outboxtest's own consumer has kept it"
+	default:
+		return "no route has an effect in a consumer"
+	}
+	return ""
 }
 
 // showVerdictOf is [Property.showVerdict] for one of the result's properties.
 func (r Result) showVerdictOf(p Property, isPartial bool) shownVerdict {
-	if r.isKeptByStandIn(p) {
-		why := standInReason
-		if !r.BuiltinConsumer {
-			why = "no route has an effect in a consumer"
-		}
+	if why := r.whyPassIsEmpty(p); why != "" {
 		return shownVerdict{"not tested", ": " + why, properties.UnknownResult}
 	}
 	return p.showVerdict(r.NoFaultInjected, isPartial)
 }
-
-const standInReason = "only outboxtest's own consumer has kept it"
 
 func junitCasesForUnjudgedProcesses(r Result) (cases []junitCase) {
 	for _, line := range UnjudgedProcessLines(r) {

@@ -16,7 +16,7 @@ func (r Result) testedLines() []string {
 	}
 	var held, operations, kinds []string
 	for _, p := range r.Properties {
-		if isTested := !p.Untested && !r.isKeptByStandIn(p); isTested && p.Claimed && p.Verdict == properties.Pass {
+		if isTested := !p.Untested && r.whyPassIsEmpty(p) == ""; isTested && p.Claimed && p.Verdict == properties.Pass {
 			held = append(held, p.Name)
 		}
 	}
@@ -73,7 +73,7 @@ func (r Result) untestedLines() []string {
 	if r.lacksOwnConsumer() && !sendsNothing {
 		parts = slices.Insert(parts, 0, "applied-once in your consumers, "+r.whyNoConsumerIsJudged())
 	}
-	if len(r.SilentRoutes) > 0 || slices.ContainsFunc(r.Routes, func(x Route) bool { return !x.Key.IsSent() }) {
+	if len(r.SilentRoutes) > 0 || slices.ContainsFunc(r.Routes, func(x Route) bool { return !x.Key.IsSent() && !x.IsTransaction }) {
 		parts = append(parts, "the retry of a request without a key, which may create a second order")
 	}
 	if r.Events > 1 {

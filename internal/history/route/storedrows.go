@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // This file says what a row is likely to be, before any message has shown it.
@@ -47,4 +48,15 @@ func StoredTypeOf(row outboxrow.Change) string {
 // KindOfRow returns the same text for two rows that have been changed alike.
 func KindOfRow(row outboxrow.Change) string {
 	return strings.TrimSpace(changeOf(row).String() + " " + statesOf(row))
+}
+
+// UntouchedOutboxes returns the tables with that name to which rows were added, and in which none was changed.
+func (a Activity) UntouchedOutboxes() (tables []string) {
+	isTouched := map[string]bool{}
+	for _, c := range a.Commits {
+		for _, row := range lists.Keep(c.Changes, isNamedAsOutbox) {
+			tables, isTouched[row.Table] = lists.AppendNew(tables, row.Table), isTouched[row.Table] || row.Kind != outboxrow.Insert
+		}
+	}
+	return lists.Keep(tables, func(table string) bool { return !isTouched[table] })
 }

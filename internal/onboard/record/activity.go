@@ -161,3 +161,10 @@ func (a *activity) hasWorker() bool {
 	defer a.mu.Unlock()
 	return slices.ContainsFunc(slices.Collect(maps.Values(a.byProgram)), func(p programActivity) bool { return p.polls || p.hasSubscribed })
 }
+
+// hasReceiver reports whether a process has subscribed, or has got a message.
+func (a *activity) hasReceiver() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.ContainsFunc(slices.Collect(maps.Values(a.byProgram)), func(p programActivity) bool { return p.hasDeliveries || p.hasSubscribed })
+}

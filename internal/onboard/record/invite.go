@@ -94,6 +94,9 @@ func (r *Recorder) commandFailure() string {
 	if command == nil {
 		return ""
 	}
+	if refusal := r.proxy.Refusal(); refusal != "" {
+		return r.options.Command[0] + " " + refusal
+	}
 	if state := command.State(); state.Exited && state.Code != 0 {
 		return fmt.Sprintf("%s has failed (%v)", r.options.Command[0], state)
 	}

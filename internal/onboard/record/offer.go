@@ -58,6 +58,8 @@ type offer struct {
 	workerLoadedAt time.Time
 	// requestCount counts those of the clients, and reading guards it.
 	requestCount int
+	// firstFailure describes the first request that has failed, or is "". reading guards it too.
+	firstFailure string
 }
 
 // maxShownRequests limits the lines for a test suite. Reading a request's rows also takes longer with each one before it.
@@ -225,6 +227,7 @@ func (o *offer) watchLateWork(ctx context.Context) error {
 		if err := o.player.Finish(ctx, show); err != nil {
 			return cmp.Or(context.Cause(ctx), err)
 		}
+		o.nameMissingWorkers()
 	}
 	if err := o.awaitLateWork(ctx, begin); err != nil {
 		return err
@@ -251,12 +254,15 @@ func (o *offer) explainUnusable() error {
 	} else if len(exchanges) == 0 {
 		return Error{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port", r.proxy.Port)}
 	}
-	if i := slices.IndexFunc(exchanges, hasFailed); i >= 0 {
+	if i := slices.IndexFunc(exchanges, hasFailed); i >= 0 && o.firstFailure == "" { // it was repeated after a restart
+		o.firstFailure = describeExchange(exchanges[i])
+	}
+	if o.firstFailure != "" {
 		o.endSupply()
 		if advice := r.supplier.AdviceOnStub(o.watcher.Live.Instances.Attempts(), manifest.RoleApp); advice != "" {
 			unusable = errors.New("no write of the service has worked: " + advice)
 		}
-		return Error{fmt.Errorf("%w\n  The service answered %s.\n%s", unusable, describeExchange(exchanges[i]), o.app.LogTail())}
+		return Error{fmt.Errorf("%w\n  The service answered %s.\n%s", unusable, o.firstFailure, o.app.LogTail())}
 	}
 	return Error{unusable}
 }
@@ -317,6 +323,9 @@ func (o *offer) Watch(ctx context.Context, x *har.Exchange, send func()) {
 // showRequest also corrects [har.Exchange.HasRows] by the log of the database, which knows of rollbacks.
 func (o *offer) showRequest(ctx context.Context, x *har.Exchange, begin time.Duration) {
 	text := describeExchange(*x)
+	if hasFailed(*x) {
+		o.firstFailure = cmp.Or(o.firstFailure, text)
+	}
 	if o.requestCount++; o.requestCount > maxShownRequests {
 		if hasFailed(*x) || o.requestCount%maxShownRequests == 1 {
 			o.recorder.tell("request", "%s (number %d; the others are recorded without a line)", text, o.requestCount)

@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep/routes"
 )
 
 // This file gives a recording the mail servers and the HTTP receivers that its processes dial. While it lasts, each is a further
@@ -58,11 +59,21 @@ func (r *Recorder) mayLackSTARTTLS(seen *activity) bool {
 	return false
 }
 
-// useQueueAsBroker replaces a broker that only the folder names by a side service in which the service has a queue.
+// useQueueAsBroker replaces a broker that has carried no message by a side service in which the service has a queue.
 func (r *Recorder) useQueueAsBroker(f *watch.Findings) (why string) {
-	a, mayTry := r.supplier.UntriedCache(f.Attempts)
-	if !mayTry || !slices.Contains(f.ServicesWithQueues, supply.SideServiceName(a)) {
+	i := slices.IndexFunc(r.supplier.Caches, func(a isolate.Attempt) bool {
+		return slices.Contains(f.ServicesWithQueues, supply.SideServiceName(a)) && !slices.Contains(r.supplier.TriedKinds, brokers.Kind(a.Protocol))
+	})
+	if i < 0 || r.svc.IsGiven(service.Broker.Key()) {
 		return ""
+	}
+	a := r.supplier.Caches[i]
+	if _, isGuess := r.supplier.UntriedCache(f.Attempts); !isGuess {
+		if count, _ := r.last.seen.sentTo(faults.Broker); count > 0 || !r.moveBrokerAside(f.Attempts) {
+			return ""
+		}
+		r.renames, r.svc.Draft.Manifest.Broker = routes.Renames{}, manifest.Broker{}
+		r.supplier.KeepKind()
 	}
 	r.supplier.TriedKinds = append(r.supplier.TriedKinds, brokers.Kind(a.Protocol))
 	r.supplier.SetKind(brokers.Kind(a.Protocol), supply.DescribeAttempt(a))

@@ -99,3 +99,19 @@ func (o *offer) awaitSilence(ctx context.Context) error {
 		return time.Since(changedAt) >= watch.QuietTime, nil
 	})
 }
+
+// nameMissingWorkers says what fills while nothing takes from it, before init waits for a slow sender.
+func (o *offer) nameMissingWorkers() {
+	if o.watcher.NeedsAnotherStart() {
+		return
+	}
+	for _, table := range o.player.UnreadOutboxes() {
+		o.recorder.tell("missing", "Rows wait in %s, and no process has read that table. Give the worker's command with --relay.", table)
+	}
+	o.recorder.drafting.Lock()
+	holdsJobs := o.recorder.svc.Destination().MayBeCache
+	o.recorder.drafting.Unlock()
+	if count, _ := o.seen.sentTo(faults.Broker); count > 0 && holdsJobs && !o.seen.hasReceiver() {
+		o.recorder.tell("missing", "Messages wait in a queue, and no process has taken one. If a worker of yours does, give its command with --consumer.")
+	}
+}

@@ -28,7 +28,10 @@ func (svc *Service) OtherProcesses() []hints.Deployed {
 		p, _ := svc.ProcessOf(c.Key)
 		running = append(running, p)
 	}
-	return slices.DeleteFunc(slices.Clone(svc.Folder.Deployed), func(d hints.Deployed) bool { return slices.ContainsFunc(running, d.Is) })
+	return slices.DeleteFunc(slices.Clone(svc.Folder.Deployed), func(d hints.Deployed) bool {
+		isChildOfApp := d.Supervisor != "" && strings.Contains(strings.Join(svc.Draft.Manifest.App.Start, " "), d.Supervisor)
+		return isChildOfApp || slices.ContainsFunc(running, d.Is)
+	})
 }
 
 // deployedFormOfApp returns the service that adds flags to the app's command and publishes its port, if none has the command itself.

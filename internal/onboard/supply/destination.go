@@ -32,6 +32,9 @@ func (sup *Supplier) refusedBroker(attempts []isolate.Attempt) (isolate.Attempt,
 	return attempts[i], true
 }
 
+// KeepKind says that no connection changes the kind of the first destination any more.
+func (sup *Supplier) KeepKind() { sup.hasSeenBroker = true }
+
 // SetKind changes the first destination.
 func (sup *Supplier) SetKind(kind brokers.Kind, why string) {
 	sup.svc.Draft.Manifest.Broker = manifest.Broker{Kind: string(kind), Topics: sup.svc.Draft.Manifest.Broker.Topics}

@@ -327,3 +327,11 @@ func (p *Player) keepOneOfEachKind() {
 
 // routeAndOutcome keeps a failure from standing in for a request that has worked, because its lesson may be dropped.
 func (e earlierRequest) routeAndOutcome() string { return fmt.Sprint(e.Name, " ", e.failure == "") }
+
+// UnreadOutboxes needs [Player.Finish]. It names none if anything was sent, because a relay may read the log of the database.
+func (p *Player) UnreadOutboxes() []string {
+	if len(p.whole.Sent) > 0 {
+		return nil
+	}
+	return lists.Keep(p.whole.UntouchedOutboxes(), func(table string) bool { return !p.live.HasPolled(table) })
+}

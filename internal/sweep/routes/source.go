@@ -114,7 +114,9 @@ func (s source) awaitCommand(ctx context.Context, app service) error {
 		return ctx.Err()
 	case <-command.Done():
 	}
-	if state := command.State(); state.Code != 0 {
+	if refusal := proxy.Refusal(); refusal != "" {
+		app.player.commandFailure = s.Requests.Run[0] + " " + refusal
+	} else if state := command.State(); state.Code != 0 {
 		app.player.commandFailure = fmt.Sprintf("%s has failed (%v) with: %s", s.Requests.Run[0], state, &output)
 	}
 	return nil

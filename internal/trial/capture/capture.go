@@ -28,6 +28,16 @@ import (
 // maxRequestBytes limits a request's body, which is held in memory so that it can be sent again.
 const maxRequestBytes = har.MaxBytes / 2
 
+var errTooLarge = fmt.Errorf("a recording takes no request of more than %d MiB", maxRequestBytes>>20)
+
+// Refusal says what a client has done whose request could not be passed on, without a subject. It is "" if there was none.
+func (p *Proxy) Refusal() string {
+	if p.hasRefused.Load() {
+		return "has sent too large a request: " + errTooLarge.Error()
+	}
+	return ""
+}
+
 // Service is one start of the user's service.
 type Service interface {
 	// Dial connects to the service. The proxy reaches nothing else, whatever host a request names.
@@ -43,10 +53,11 @@ type Service interface {
 
 // Proxy passes requests on to a service, and records them.
 type Proxy struct {
-	Port     int
-	server   *http.Server
-	serving  sync.WaitGroup
-	usedPort atomic.Int64
+	Port       int
+	server     *http.Server
+	serving    sync.WaitGroup
+	hasRefused atomic.Bool
+	usedPort   atomic.Int64
 	// network is that of [Proxy.StartCommand], or nil.
 	network *isolate.Namespace
 
@@ -88,6 +99,7 @@ func (s *start) send(ctx context.Context, x *har.Exchange) (*http.Response, erro
 func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	sent, stream, err := readRequest(r)
 	if err != nil {
+		p.hasRefused.CompareAndSwap(false, errors.Is(err, errTooLarge))
 		return nil, err
 	}
 	if stream != nil {
@@ -157,7 +169,7 @@ func readRequest(r *http.Request) (x har.Exchange, stream io.Reader, err error) 
 		x.Body, err = io.ReadAll(io.LimitReader(r.Body, maxRequestBytes+1))
 	}
 	if len(x.Body) > maxRequestBytes {
-		return x, nil, fmt.Errorf("a recording takes no request of more than %d MiB", maxRequestBytes>>20)
+		return x, nil, errTooLarge
 	}
 	return x, stream, err
 }

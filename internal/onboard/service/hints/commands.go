@@ -138,6 +138,7 @@ func (r *reader) findCommands() {
 	}
 	r.proposeCompiledPrograms()
 	r.proposePythonPrograms()
+	r.proposeSupervised()
 	r.rankStarts()
 }
 
@@ -167,7 +168,7 @@ func (r *reader) sourceOf(s service) string {
 // launchService returns nil if the service's code is not in the folder.
 func (r *reader) launchService(s service) *launch {
 	build := r.buildOf(s)
-	if !fs.ValidPath(build.Context) {
+	if !fs.ValidPath(build.Context) || compose.DatabaseOfImage(s.Image) != "" {
 		return nil
 	}
 	image := r.readDockerfile(build.Dockerfile, build.Context, build.Target, build.Args)

@@ -19,6 +19,10 @@ type service struct {
 	wholeImage string
 }
 
+func (s service) mayBeProcess() bool {
+	return s.Build.Context != "" && compose.DatabaseOfImage(s.Image) == ""
+}
+
 func (r *reader) readComposeFiles() {
 	const maxFiles = 40
 	// A file such as compose.prod.yml often has only what differs from the main one.
@@ -49,7 +53,7 @@ func (r *reader) readComposeFiles() {
 func (r *reader) hasWholeProjectBeside(variant string, mains []string) bool {
 	return len(lists.Keep(r.services, func(s service) bool {
 		isBeside := slices.Contains(mains, s.file) && path.Dir(s.file) == path.Dir(variant)
-		return isBeside && s.Build.Context != "" && !r.matches(`(?i)migrat|`+developmentJobName, s.Name)
+		return isBeside && s.mayBeProcess() && !r.matches(`(?i)migrat|`+developmentJobName, s.Name)
 	})) > 1
 }
 
@@ -76,7 +80,7 @@ func (r *reader) readComposeFile(file string) error {
 		for _, envFile := range s.EnvFiles {
 			r.notePrivateValues(r.inFolder(envFile))
 		}
-		r.services, r.NamesByOrigin[s.origin] = append(r.services, s), slices.Sorted(maps.Keys(s.Env))
+		r.services, r.NamesByOrigin[s.origin] = append(r.services, r.withBaseImage(s)), slices.Sorted(maps.Keys(s.Env))
 	}
 	return nil
 }

@@ -60,11 +60,13 @@ func (r *reader) findDatabaseServers() {
 			continue
 		}
 		server := DatabaseServer{
-			Kind: kind, Name: s.Name, Source: r.source(s.file, s.Name+":", "image:"), Version: r.seriesOf(s, kind),
+			Kind: kind, Name: s.Name, Source: r.source(s.file, s.Name+":", map[bool]string{false: "image:", true: "build:"}[s.IsBuilt]), Version: r.seriesOf(s, kind),
 			Settings: map[string]string{}, WhyLeftOut: map[string]string{},
 		}
 		if !s.IsBuilt {
 			server.Image = s.wholeImage
+		} else {
+			server.WhyLeftOut["the Dockerfile of "+s.Name] = "a trial's server lacks what that installs"
 		}
 		if kind == databases.Postgres {
 			r.readPostgresImage(s, &server)
@@ -212,4 +214,32 @@ func (r *reader) sortSettings(settings map[string]string, server *DatabaseServer
 			server.Settings[name] = value
 		}
 	}
+}
+
+// withBaseImage takes a service whose Dockerfile adds to a database's image for one of that image, with the files that it copies.
+func (r *reader) withBaseImage(s service) service {
+	if !s.IsBuilt {
+		return s
+	}
+	built := r.readDockerfile(s.Build.Dockerfile, s.Build.Context, s.Build.Target, s.Build.Args)
+	name := r.compiled(`^[^@]*/|[:@].*`).ReplaceAllString(built.baseImage, "")
+	if compose.DatabaseOfImage(name) == "" {
+		return s
+	}
+	s.Image, s.wholeImage = name, built.baseImage
+	if s.Command == nil {
+		s.Command = built.command
+	}
+	mounts := map[string]string{}
+	for _, c := range built.copies { // each has two guesses at its target
+		isFile := path.Ext(c.source) != "" && path.Ext(c.target) == path.Ext(c.source)
+		isFolder := r.isDir(c.source) && path.Base(c.target) != path.Base(c.source)
+		isNew := c.from == nil && r.exists(c.source) && !slices.Contains(slices.Collect(maps.Values(mounts)), c.source)
+		if isNew && (isFile || isFolder) {
+			mounts[c.target] = c.source
+		}
+	}
+	maps.Copy(mounts, s.Mounts)
+	s.Mounts = mounts
+	return s
 }

@@ -15,7 +15,7 @@ import (
 
 // stage is what a stage of a Dockerfile runs, and where in the folder its files come from.
 type stage struct {
-	context, workDir string
+	context, workDir, baseImage string
 	// variables holds the build arguments too, and env only what the process gets.
 	variables, env      map[string]string
 	entrypoint, command []string
@@ -119,6 +119,7 @@ func (d *dockerfile) read(instruction, flags, rest string) {
 	case len(words) == 0:
 	case instruction == "FROM":
 		d.current = cmp.Or(d.stageByName[strings.ToLower(words[0])], d.global).clone()
+		d.current.baseImage = cmp.Or(d.current.baseImage, words[0])
 		d.stageByName[strconv.Itoa(d.stageCount)] = d.current
 		if d.stageCount++; len(words) == 3 {
 			d.stageByName[strings.ToLower(words[2])] = d.current

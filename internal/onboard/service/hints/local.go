@@ -35,6 +35,8 @@ type launch struct {
 	*reader
 	// deployedName is set for a service of a compose file, and for a line of the Procfile.
 	deployedName string
+	// supervisor is [Proposal.Supervisor].
+	supervisor   string
 	name, source string
 	image        *stage // nil if the command is written for this machine
 	dir          string

@@ -37,6 +37,8 @@ type Proposal struct {
 	Image string
 	// UsesBroker means that the compose file leads a process from an image to a broker.
 	UsesBroker bool
+	// Supervisor is the program whose file names the process, such as uwsgi, or "".
+	Supervisor string
 
 	name, home string
 	written    []string // the command as its file has it
@@ -79,7 +81,7 @@ func (l *launch) proposeStep(s step, words []string, isDeployed bool) {
 	}
 	p := Proposal{
 		Text: line, Source: l.source, Command: s.words, Dir: manifestDir(s.dir), Build: s.build, Settings: l.localSettings(s.dir),
-		Port: l.port(line, s.home), Migration: l.migration(), IsDeployed: isDeployed, name: l.name, home: s.home, written: words,
+		Port: l.port(line, s.home), Migration: l.migration(), IsDeployed: isDeployed, name: l.name, home: s.home, written: words, Supervisor: l.supervisor,
 	}
 	p.Origins, p.PublishedPort, p.InactiveProfiles = l.origins, l.service.PublishedByPort[p.Port], l.service.InactiveProfiles
 	if p.Dir != "" {
@@ -110,6 +112,9 @@ func (r *reader) listFor(p Proposal) *[]Proposal {
 		case r.matches(relayName, text):
 			return &r.Relays
 		}
+	}
+	if p.Supervisor != "" {
+		return &r.Relays
 	}
 	return &r.Starts
 }
@@ -189,7 +194,7 @@ func (l *launch) port(line, home string) int {
 
 // rankStarts puts first the process that most likely takes the orders. Among equals, the order of the sources holds.
 func (r *reader) rankStarts() {
-	if len(r.Starts) == 0 && len(r.Relays) == 1 { // a lone program may be named after its outbox
+	if len(r.Starts) == 0 && len(r.Relays) == 1 && r.Relays[0].Supervisor == "" { // a lone program may be named after its outbox
 		r.Starts, r.Relays = r.Relays, nil
 	}
 	hasOutbox := map[string]bool{}
@@ -200,8 +205,8 @@ func (r *reader) rankStarts() {
 		// All services of one image have its port, so that says least.
 		takesRequests := p.PublishedPort != 0 || r.matches(webServer, r.subject(p.ownCommand()))
 		for _, isMet := range []bool{
-			hasOutbox[p.home], !r.matches(`report|notif|analytic|query`, p.name), p.IsDeployed, p.InactiveProfiles == nil, r.matches(`order|producer`, p.name),
-			r.matches(`(^|[_-])(api|app|web|server|backend)($|[_-])`, path.Base(p.name)), takesRequests, p.Port != 0,
+			hasOutbox[p.home], !r.matches(`report|notif|analytic|query`, p.name), p.IsDeployed, p.InactiveProfiles == nil, takesRequests,
+			r.matches(`(^|[/_-])(order|producer)`, p.name), r.matches(`(^|[_-])(api|app|web|server|backend)($|[_-])`, path.Base(p.name)), p.Port != 0,
 		} {
 			if n *= 2; isMet {
 				n++
