@@ -2,6 +2,7 @@ package route
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
@@ -59,4 +60,13 @@ func (a Activity) UntouchedOutboxes() (tables []string) {
 		}
 	}
 	return lists.Keep(tables, func(table string) bool { return !isTouched[table] })
+}
+
+// HasRelayedFirstCommit reports whether a worker has marked a new row of the lesson's first commit, or has sent its key.
+func (l Lesson) HasRelayedFirstCommit() bool {
+	writes, events := writesOf(l), eventsIn(l.Sent...)
+	return slices.ContainsFunc(writes, func(w write) bool {
+		isSent := slices.ContainsFunc(events, func(e event) bool { return e.hasPrimaryKeyOf(w.Change) && e.surelyNames(w) })
+		return w.commit == writes[0].commit && w.Adds() && (w.isTakenUp || isSent)
+	})
 }

@@ -92,18 +92,19 @@ func Find(logs []Log, s *Schema) (found Findings) {
 	return found
 }
 
-// link returns the log's own commits. They lead back to the inherited ones.
+// link returns the log's own commits. They lead back to the inherited ones. A schema that only the tests have is like a database.
 func (s *Schema) link(log Log) (own []*commit) {
-	var last *commit
+	lastBySchema := map[string]*commit{}
 	for i, logged := range log.Commits {
-		c := &commit{at: logged.At, rows: s.rowsOf(logged.Changes), before: last}
+		c := &commit{at: logged.At, rows: s.rowsOf(logged.Changes)}
 		if len(c.rows) == 0 {
 			continue
 		}
-		if last != nil {
-			last.after = c
+		schema := c.rows[0].schemaOfTests()
+		if c.before = lastBySchema[schema]; c.before != nil {
+			c.before.after = c
 		}
-		last = c
+		lastBySchema[schema] = c
 		if i >= log.InheritedCount {
 			c.describe()
 			own = append(own, c)

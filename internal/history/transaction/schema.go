@@ -99,6 +99,15 @@ func (r row) key() outboxrow.Column {
 	return outboxrow.Column{}
 }
 
+// schemaOfTests returns "" for a row that the service would have in the same schema.
+func (r row) schemaOfTests() string {
+	if r.SQLName == r.table.SQLName {
+		return ""
+	}
+	schema, _, _ := strings.Cut(r.SQLName, ".")
+	return schema
+}
+
 func (r row) mayBeEvent() bool { return r.Adds() && r.role != route.OrdinaryTable }
 
 func (r row) isInOutbox() bool { return r.role == route.Outbox }

@@ -71,7 +71,9 @@ func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 	o := &offer{watcher: w, recorder: r, seen: r.last.seen, app: w.Live.Instances.Get(faults.App.Instance(0)), end: end, appStarted: make(chan struct{})}
 	r.last.observed, o.servers.Servers = w.Live, w.Live.NewTestServers()
 	w.Live.Instances.OnRefusal(o.supplyWhileWaiting)
-	w.Live.OnExit(func(in *target.Instance) bool { return o.supplyAfterExit(ctx, in) })
+	w.Live.OnExit(func(in *target.Instance) bool {
+		return o.supplyAfterExit(ctx, in) || o.servers.MayHaveEndedProcess(ctx)
+	})
 	w.BeforeRestart(func(hasWaited bool) bool { return o.supplyTopics(ctx, hasWaited) })
 	var waiting sync.WaitGroup
 	defer func() {

@@ -72,8 +72,9 @@ func (o *offer) readTests(ctx context.Context) (isRepeated bool, err error) {
 	if o.reading.Unlock(); err != nil {
 		return false, err
 	}
-	r.tests.Store(&tests)
 	hasFailed, hasRequests := r.commandFailure() != "", len(r.proxy.Exchanges()) > 0
+	tests.HasFailed = hasFailed
+	r.tests.Store(&tests)
 	switch {
 	case o.servers.wasStoppedAtRequest.Swap(false):
 		return true, o.repeatWithSharedServers(ctx, "The command has prepared a database or a broker for its requests")

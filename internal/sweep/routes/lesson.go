@@ -132,7 +132,7 @@ func (p *playback) isLikePass(l *lesson) bool {
 	if !l.hasWorked() || l.mayHaveExpired || p.hasDoneLess(l) {
 		return false
 	}
-	return p.background.BacklogAt(l.SentAt, p.whole.Activity, l.learned.Outbox).IsClearedBy(l.rest, l.Activity)
+	return l.request.Transaction != nil || p.background.BacklogAt(l.SentAt, p.whole.Activity, l.learned.Outbox).IsClearedBy(l.rest, l.Activity)
 }
 
 func (p *playback) tryLessonOnce(ctx context.Context, job lessonJob, l *lesson) (*lesson, error) {

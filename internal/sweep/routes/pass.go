@@ -91,6 +91,7 @@ type Player struct {
 	played  []earlierRequest
 	// outlinesByName has that of each sample.
 	outlinesByName map[string][]string
+	stateByScript  map[manifest.Transaction]*trial.State
 	// countAtLastRest is the length of played when the service was last given time for its work.
 	countAtLastRest int
 	isAlwaysBusy    bool
@@ -167,7 +168,8 @@ func (p *Player) showRoutes(show func(line string)) {
 	var coverage route.Coverage
 	var lines []string
 	for _, s := range p.samples {
-		if !s.mayHaveOutput(kinds[s.position]) || !coverage.Add(s.Name, kinds[s.position]) {
+		isDull := !s.mayHaveOutput(kinds[s.position]) || mayStoreNoEvent(s.request) && !kinds[s.position].HasOutput
+		if isDull || !coverage.Add(s.Name, kinds[s.position]) {
 			continue
 		}
 		own := kinds[s.position].Steps
@@ -250,6 +252,9 @@ func (p *Player) withDatabase(ctx context.Context, s *sample, use func(context.C
 
 func (p *Player) begin(ctx context.Context, s *sample, request manifest.Request, isRead bool) (err error) {
 	s.Name, s.IsRead = p.namer.NameOf(request), isRead
+	if s.state = p.stateByScript[request.Transaction]; s.state != nil {
+		return nil
+	}
 	if p.outlinesByName[s.Name] == nil && !isRead {
 		p.awaitPause(ctx)
 	}

@@ -80,10 +80,12 @@ func (s source) playFile(ctx context.Context, app service) error {
 func (s source) runCommand(ctx context.Context, app service) error {
 	p := app.player
 	app.servers, app.hasOwnServers = p.live.NewTestServers(), s.Requests.Servers == manifest.OwnServers
+	p.live.OnExit(func(*target.Instance) bool { return app.servers.MayHaveEndedProcess(ctx) })
 	var tests Tests
 	err := s.awaitCommand(ctx, app)
 	if err == nil && app.hasOwnServers {
 		tests, err = ReadTests(ctx, p.live, app.servers)
+		tests.HasFailed = p.commandFailure != ""
 	}
 	if err := errors.Join(err, app.servers.Close(context.WithoutCancel(ctx))); err != nil {
 		return err

@@ -1,7 +1,6 @@
 package routes
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -24,6 +23,8 @@ type Tests struct {
 	InsertedOutboxes []string
 	// Failure is [testservers.Seen.Failure].
 	Failure error
+	// HasFailed means that the command has. Its inserts may then have been refused.
+	HasFailed bool
 }
 
 // ReadTests may be called while the command runs.
@@ -36,7 +37,7 @@ func ReadTests(ctx context.Context, live *trial.Observed, servers *testservers.S
 	isOutbox := func(table string) bool {
 		return route.RoleOfTable(outboxrow.NewChange(outboxrow.Insert, table, table, ""), false) == route.Outbox
 	}
-	return Tests{transaction.Find(seen.Logs, schema), lists.Keep(seen.InsertedTables, isOutbox), seen.Failure}, nil
+	return Tests{Findings: transaction.Find(seen.Logs, schema), InsertedOutboxes: lists.Keep(seen.InsertedTables, isOutbox), Failure: seen.Failure}, nil
 }
 
 // WhyUnusable says why the tests have no transaction that could be a route, or returns "".
@@ -46,6 +47,8 @@ func (t Tests) WhyUnusable() string {
 		return ""
 	case t.Failure != nil:
 		return "the tests have lacked a server: " + t.Failure.Error()
+	case t.HasFailed:
+		return "the tests have failed before they sent a request or committed an event"
 	case len(t.InsertedOutboxes) > 0:
 		return fmt.Sprintf("the tests have rolled back each row that they wrote into %s, so no relay could see one; "+
 			"give a command with tests that commit, or that send requests to the service", strings.Join(t.InsertedOutboxes, " and "))
@@ -54,34 +57,53 @@ func (t Tests) WhyUnusable() string {
 		"give a command with tests that do, or that send requests", t.CommitCount)
 }
 
-// PlayTests commits each chosen transaction again, after the rows that it has had before it.
+// PlayTests commits each chosen transaction again, after the rows that it has had before it. It saves all states first, so that none
+// has the events of another transaction, which a relay may retry at any time.
 func (p *Player) PlayTests(ctx context.Context, tests Tests) error {
-	p.tests = tests
+	p.tests, p.stateByScript = tests, map[manifest.Transaction]*trial.State{}
+	if len(tests.Scripts) == 0 {
+		return nil
+	}
+	p.withDatabase(ctx, &sample{}, p.live.DB.SeparateSequences) // so no new row gets the id of a later fixture
+	for _, script := range tests.Scripts {
+		p.afterFixtures(ctx, script, func(ctx context.Context) (err error) {
+			p.stateByScript[script], err = p.live.SaveState(ctx)
+			return err
+		})
+	}
 	app := p.live.Instances.Get(faults.App.Instance(0))
-	for i, script := range tests.Scripts {
+	for _, script := range tests.Scripts {
 		p.awaitPause(ctx) // the workers may still need the last one's rows
-		p.mu.Lock()
-		err := p.storeFixtures(context.WithoutCancel(ctx), script, i == 0)
-		p.mu.Unlock()
-		if err != nil || ctx.Err() != nil {
-			return fmt.Errorf("store the rows that the tests had before %s: %w", script.Name(), cmp.Or(err, context.Cause(ctx)))
-		}
+		p.afterFixtures(ctx, script, func(context.Context) error { return nil })
 		request := manifest.Request{Transaction: script}
 		p.WatchListed(ctx, request, func() manifest.Request {
 			p.live.Instances.SendSetupRequest(ctx, app, request)
 			return request
 		})
 	}
-	return nil
+	return context.Cause(ctx)
 }
 
-func (p *Player) storeFixtures(ctx context.Context, script *transaction.Script, isFirst bool) error {
-	if isFirst { // so no new row gets the id of a later fixture
-		if err := p.live.DB.SeparateSequences(ctx); err != nil {
+func (p *Player) afterFixtures(ctx context.Context, script *transaction.Script, use func(context.Context) error) {
+	s := &sample{}
+	s.Name = script.Name()
+	p.withDatabase(ctx, s, func(ctx context.Context) error {
+		if err := p.live.StoreFixtures(ctx, script); err != nil {
 			return err
 		}
-	}
-	return p.live.StoreFixtures(ctx, script)
+		return use(ctx)
+	})
+}
+
+// mayStoreNoEvent is true of a transaction whose tables only might be outboxes.
+func mayStoreNoEvent(r manifest.Request) bool {
+	script, isScript := r.Transaction.(*transaction.Script)
+	return isScript && !script.HasOutboxRow()
+}
+
+// storesNoEvent is true of such a transaction unless a relay has taken its row. Any output has then followed from other rows.
+func (l *lesson) storesNoEvent() bool {
+	return mayStoreNoEvent(l.request) && (l.isSilent() || !l.HasRelayedFirstCommit())
 }
 
 // accountForTests says what the tests have shown beyond their routes.

@@ -234,7 +234,7 @@ func (s *session) prepare(ctx context.Context, st statement) error {
 	case st.action == dropsObject:
 		s.db.hasGivenTables = false
 	default:
-		return s.makeRoomFor(ctx, st.name)
+		return s.makeRoomFor(ctx, st)
 	}
 	return nil
 }
@@ -273,13 +273,18 @@ func (s *session) prepareCreation(ctx context.Context, st statement) (err error)
 	return errors.Join(err, templateErr, logErr)
 }
 
-// makeRoomFor empties a database whose tests create a table that it was given. They have expected a new server.
-func (s *session) makeRoomFor(ctx context.Context, name string) error {
+// makeRoomFor empties a database whose tests create a table that it was given. They have expected a new server, unless they work in
+// a schema of their own.
+func (s *session) makeRoomFor(ctx context.Context, st statement) error {
 	trial := s.databases.trial
-	isThere, err := trial.HasObject(ctx, name)
-	if err != nil || !isThere {
-		return err
+	isThere, err := trial.HasObject(ctx, st.name)
+	switch {
+	case err != nil:
+	case !isThere && st.action == createsSchema:
+		s.db.hasGivenTables = st.name == "public"
+	case isThere && !st.mayExist:
+		s.db.hasGivenTables = false
+		_ = trial.DropObjects(ctx, s.db.name) // the tests then get the server's own error
 	}
-	s.db.hasGivenTables = false
-	return trial.DropObjects(ctx, s.db.name)
+	return err
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"net"
 	"slices"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/isolate/login"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -38,4 +40,11 @@ func (s *Servers) DialShared(ctx context.Context, a isolate.Attempt, service *ta
 			_ = prepare(st) // the command then fails with the server's own error
 		}
 	})}, nil
+}
+
+// MayHaveEndedProcess reports whether a process that has exited is to start again, because the command has taken its tables away.
+// It first gives the command a moment to create them anew.
+func (s *Servers) MayHaveEndedProcess(ctx context.Context) bool {
+	const maxRestarts, moment = 100, 300 * time.Millisecond
+	return s.hasDroppedShared.Load() && s.restartCount.Add(1) <= maxRestarts && wait.Sleep(ctx, moment) == nil
 }

@@ -15,8 +15,9 @@ const (
 	createsDatabase action = iota + 1
 	dropsDatabase
 	usesDatabase
-	// createsObject fails if a table, a type or a schema of that name exists.
+	// createsObject is for a table or a type.
 	createsObject
+	createsSchema
 	dropsObject
 	inserts
 )
@@ -25,6 +26,8 @@ type statement struct {
 	action
 	// name lacks a schema and quotes. template may be empty.
 	name, template string
+	// mayExist means that the statement has IF EXISTS or IF NOT EXISTS.
+	mayExist bool
 }
 
 const (
@@ -66,7 +69,7 @@ func statementOf(text string, dialect databases.Dialect) statement {
 	if match == nil {
 		return statement{}
 	}
-	s, drops, kind := statement{name: unquote(match[4], dialect)}, strings.EqualFold(match[1], "drop"), strings.ToLower(match[2])
+	s, drops, kind := statement{name: unquote(match[4], dialect), mayExist: match[3] != ""}, strings.EqualFold(match[1], "drop"), strings.ToLower(match[2])
 	switch isDatabase := kind == "database" || kind == "schema" && dialect == databases.MySQLDialect; {
 	case isDatabase && drops:
 		s.action = dropsDatabase
@@ -77,7 +80,9 @@ func statementOf(text string, dialect databases.Dialect) statement {
 		}
 	case drops:
 		s.action = dropsObject
-	case match[3] == "":
+	case kind == "schema":
+		s.action = createsSchema
+	case !s.mayExist:
 		s.action = createsObject
 	}
 	return s

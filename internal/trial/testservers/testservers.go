@@ -30,6 +30,7 @@ type Servers struct {
 	databases *ownDatabases
 
 	isUsed, isClosed, hasDroppedShared atomic.Bool
+	restartCount                       atomic.Int32
 
 	mu           sync.Mutex
 	brokerByKind map[brokers.Kind]*ownBroker
@@ -150,7 +151,12 @@ type conn struct {
 
 func (c *conn) Read(p []byte) (int, error) { return c.server.Read(p) }
 
-func (c *conn) Write(p []byte) (int, error) { return c.writer.Write(p) }
+func (c *conn) Write(p []byte) (int, error) {
+	if len(p) == 0 { // a login that greets first would never take it
+		return 0, nil
+	}
+	return c.writer.Write(p)
+}
 
 // CloseWrite lets the server answer what a client has sent before it hung up.
 func (c *conn) CloseWrite() error { return c.Conn.(interface{ CloseWrite() error }).CloseWrite() }

@@ -56,9 +56,15 @@ def send_one(db: pg.Connection) -> bool:
 
 
 def relay() -> None:
-    db = connect()
+    """It ends if it lacks its tables."""
     while True:
-        if not send_one(db):
+        try:
+            db = connect()
+            while True:
+                if not send_one(db):
+                    time.sleep(0.2)
+        except OSError:
+            db = None
             time.sleep(0.2)
 
 

@@ -30,7 +30,7 @@ def workers() -> None:
     test_loans(db)
     db.run("""INSERT INTO outbox (type, payload, attempts) VALUES ('loan.lost', '{"loan_id": 1}', 4)""")
     db.run("INSERT INTO outbox (type, payload) VALUES ('test.ping', '{}')")
-    db.close()
+    del db
     admin.run('DROP DATABASE "Worker-1"')
 
 
@@ -39,6 +39,15 @@ def containers() -> None:
         db = library.connect("test", port)
         db.run(Path("schema.sql").read_text())
         test_loans(db)
+
+
+def schemas() -> None:
+    for name in "test_1", "test_2":
+        db = library.connect()
+        db.run(f"CREATE SCHEMA {name}; SET search_path = {name}")
+        db.run(Path("schema.sql").read_text())
+        test_loans(db)
+        db.run(f"DROP SCHEMA {name} CASCADE")
 
 
 def apart() -> None:
