@@ -35,8 +35,9 @@ type Routes struct {
 	Unjudged []UnjudgedRoute
 	// Silent names the writing routes without an output. Notes say what else is not tested, and Doubts why the run cannot pass.
 	Silent, Notes, Doubts []string
-	// Splits are those of the judged transactions.
-	Splits []transaction.Split
+	// Splits and EarlyMessages are what the tests have shown of the code that ran in their own process.
+	Splits        []transaction.Split
+	EarlyMessages []transaction.EarlyMessage
 	// LearnRest is set if only the suspects have been learned, see [Options.TriesSuspectsFirst]. It returns all routes.
 	LearnRest func(context.Context, *Run) (Routes, error)
 }
@@ -312,7 +313,7 @@ func (r *Run) addRoutes(out *report.Result) {
 			out.Why = append(out.Why, route.Name+" is not judged: "+route.WhyUnjudged)
 		}
 	}
-	r.addSplitsOfTests(out)
+	r.addWarningsOfTests(out)
 	out.HasBatchOfRoutes = r.routes.Batch != nil && r.whyLeftOut(plan.RunOfRoute(r.routes.Batch.Name)) == ""
 	out.SilentRoutes, out.Why, out.HasNoOrder = r.routes.Silent, append(out.Why, r.routes.Doubts...), !r.hasOrder()
 	if len(r.Options.Incidents) > 0 { // they play only the repeated route, which the path of an event names

@@ -9,30 +9,39 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// addSplitsOfTests judges the code that has written the transactions by what its tests have shown. No trial has run that code, so a
-// split is only a warning, and a claim about that code gets no pass.
-func (r *Run) addSplitsOfTests(out *report.Result) {
+// addWarningsOfTests judges the code that has run inside the tests by what they have shown. No trial has run that code, so it gets
+// only warnings, and a claim about it gets no pass.
+func (r *Run) addWarningsOfTests(out *report.Result) {
+	warnings := r.routes.warningsOfTests()
 	i := slices.IndexFunc(out.Properties, func(p report.Property) bool { return p.Name == properties.EventInTransaction })
 	if i >= 0 && out.Properties[i].Claimed {
-		for _, split := range r.routes.Splits {
-			out.Why = append(out.Why, split.Route+": "+split.String())
+		for _, v := range warnings {
+			out.Why = append(out.Why, report.ViolationTitle(v))
 		}
 		if slices.ContainsFunc(r.routes.Judged, isTransaction) {
 			out.Why = append(out.Why, "the manifest claims "+properties.EventInTransaction+", which only a request can show of its route")
 		}
 		return
 	}
-	if len(r.routes.Splits) == 0 {
+	if len(warnings) == 0 {
 		return
 	}
 	if i < 0 {
 		i, out.Properties = len(out.Properties), append(out.Properties, report.Property{Name: properties.EventInTransaction})
 	}
 	p := &out.Properties[i]
-	p.Verdict, p.Warning = properties.Fail, true
-	for _, split := range r.routes.Splits {
-		p.Violations = append(p.Violations, report.Violation{Summary: split.String(), Route: split.Route, Point: "no fault", Story: story.OfSplitInTests()})
+	p.Verdict, p.Warning, p.Violations = properties.Fail, true, append(p.Violations, warnings...)
+}
+
+func (r Routes) warningsOfTests() (warnings []report.Violation) {
+	const point = "no fault"
+	for _, split := range r.Splits {
+		warnings = append(warnings, report.Violation{Summary: split.String(), Route: split.Route, Point: point, Story: story.OfSplitInTests()})
 	}
+	for _, early := range r.EarlyMessages {
+		warnings = append(warnings, report.Violation{Summary: early.String(), Point: point, Story: story.OfEarlyMessageInTests()})
+	}
+	return warnings
 }
 
 func isTransaction(r *trial.Route) bool { return r.Request.Transaction != nil }

@@ -159,7 +159,7 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, c.recovery.staysBlocked, blockedForGood(c.noun)},
 		{lost, publisher.pollsTablesWithoutRows, noRow},
 		{ghost, app.committedRowBeforePublish, rowWithoutOrder()},
-		{ghost, app.publishedBeforeCommit, Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", useOneTransaction}},
+		{ghost, app.publishedBeforeCommit, publishedUncommitted()},
 		{once, c.probes.cameWhenDue, late},
 		{once, consumer.inCrashLoop, loop},
 		{once, func() bool { return c.restart.hasNoSubscriptionLeft(consumer) }, notMadeAgainCause(c.noun)},
@@ -193,6 +193,10 @@ func generalRules(c causeChecks) []causeRule {
 	firstAboutErrors := slices.IndexFunc(rules, func(r causeRule) bool { return r.Name == gaveUpAfterError })
 	return slices.Concat(slices.Insert(rules, firstAboutErrors, c.poison.causeRules(c.noun)...), c.rows.causeRules(),
 		reconnect.causeRules(c.noun, db), pathChecks{publisher}.causeRules(noRow))
+}
+
+func publishedUncommitted() Cause {
+	return Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", useOneTransaction}
 }
 
 func noTimeoutCause() Cause {

@@ -24,11 +24,6 @@ func committedApart() Cause {
 		"Write both on one connection, in one transaction."}
 }
 
-// OfSplitInTests returns the story of two commits that a test has made, and no trial.
-func OfSplitInTests() *Story {
-	return &Story{Cause: new(committedApart()), Sentences: []string{}, Steps: []Step{}, Ledgers: []Account{}}
-}
-
 func (c rowChecks) causeRules() []causeRule {
 	const owner, matches, inTransaction = properties.OneOwner, properties.EventMatchesRow, properties.EventInTransaction
 	isAltered := func(how history.Alteration) func() bool {

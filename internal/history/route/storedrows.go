@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // This file says what a row is likely to be, before any message has shown it.
@@ -69,4 +70,12 @@ func (l Lesson) HasRelayedFirstCommit() bool {
 		isSent := slices.ContainsFunc(events, func(e event) bool { return e.hasPrimaryKeyOf(w.Change) && e.surelyNames(w) })
 		return w.commit == writes[0].commit && w.Adds() && (w.isTakenUp || isSent)
 	})
+}
+
+// TypeOf returns the type of a message's first event, or "" if a library only talks to itself.
+func TypeOf(m manifest.Message) string {
+	if events := eventsIn(Message{Message: m}); len(events) > 0 {
+		return events[0].eventType
+	}
+	return ""
 }

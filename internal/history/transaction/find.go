@@ -33,6 +33,9 @@ type Findings struct {
 	// Scripts has one for each event, or set of events, in the order of their first commits.
 	Scripts []*Script
 	Splits  []Split
+	// SentTypes has the types of the messages that the tests have sent themselves.
+	SentTypes     []string
+	EarlyMessages []EarlyMessage
 	// Fixtures names the events that only the tests themselves seem to write.
 	Fixtures []string
 	// CommitCount counts the transactions in the service's tables.
@@ -67,11 +70,13 @@ type commit struct {
 }
 
 // Find reads the logs of all the tests' databases.
-func Find(logs []Log, s *Schema) (found Findings) {
+func Find(logs []Log, sent []Sent, s *Schema) (found Findings) {
 	var own []*commit
 	for _, log := range logs {
 		own = append(own, s.link(log)...)
 	}
+	slices.SortStableFunc(own, func(a, b *commit) int { return a.at.Compare(b.at) })
+	s.addMessages(&found, sent, own)
 	found.CommitCount = len(own)
 	countByKind := map[string]int{}
 	for _, c := range own {

@@ -19,11 +19,11 @@ import (
 // Tests is what a command has done on servers of its own.
 type Tests struct {
 	transaction.Findings
-	// InsertedOutboxes has the tables that are named as an outbox, and that the command has tried to fill.
-	InsertedOutboxes []string
+	// UndoneOutboxes has the tables that are named as an outbox, and in which a rollback has undone an insert.
+	UndoneOutboxes []string
 	// Failure is [testservers.Seen.Failure].
 	Failure error
-	// HasFailed means that the command has. Its inserts may then have been refused.
+	// HasFailed means that the command has.
 	HasFailed bool
 }
 
@@ -37,7 +37,7 @@ func ReadTests(ctx context.Context, live *trial.Observed, servers *testservers.S
 	isOutbox := func(table string) bool {
 		return route.RoleOfTable(outboxrow.NewChange(outboxrow.Insert, table, table, ""), false) == route.Outbox
 	}
-	return Tests{Findings: transaction.Find(seen.Logs, schema), InsertedOutboxes: lists.Keep(seen.InsertedTables, isOutbox), Failure: seen.Failure}, nil
+	return Tests{Findings: transaction.Find(seen.Logs, seen.Sent, schema), UndoneOutboxes: lists.Keep(seen.RolledBackTables, isOutbox), Failure: seen.Failure}, nil
 }
 
 // WhyUnusable says why the tests have no transaction that could be a route, or returns "".
@@ -49,9 +49,12 @@ func (t Tests) WhyUnusable() string {
 		return "the tests have lacked a server: " + t.Failure.Error()
 	case t.HasFailed:
 		return "the tests have failed before they sent a request or committed an event"
-	case len(t.InsertedOutboxes) > 0:
+	case len(t.UndoneOutboxes) > 0:
 		return fmt.Sprintf("the tests have rolled back each row that they wrote into %s, so no relay could see one; "+
-			"give a command with tests that commit, or that send requests to the service", strings.Join(t.InsertedOutboxes, " and "))
+			"give a command with tests that commit, or that send requests to the service", strings.Join(t.UndoneOutboxes, " and "))
+	case len(t.SentTypes) > 0:
+		what := append(lists.Map(t.EarlyMessages, transaction.EarlyMessage.String), "only requests can show whether a crash loses those, so give a command that sends some")
+		return fmt.Sprintf("the tests have sent %s from their own process, and no transaction has stored an event; %s", listFew(t.SentTypes), strings.Join(what, "; "))
 	}
 	return fmt.Sprintf("the tests have sent no request to the service, and none of their %d transactions has added a row to an outbox or a queue; "+
 		"give a command with tests that do, or that send requests", t.CommitCount)
@@ -115,7 +118,26 @@ func (f *finder) accountForTests() {
 	if names := f.tests.Fixtures; len(names) > 0 {
 		found.Notes = append(found.Notes, "Only the tests themselves seem to write these, so they are not tested: "+strings.Join(names, "; ")+".")
 	}
+	if types := lists.Keep(f.tests.SentTypes, f.isOwedByNoRoute); len(types) > 0 {
+		found.Notes = append(found.Notes, "Your tests have sent "+listFew(types)+" from their own process. If your service sends that, only a request can test it.")
+	}
+	found.EarlyMessages = f.tests.EarlyMessages
 	found.Splits = lists.Keep(f.tests.Splits, func(s transaction.Split) bool {
 		return slices.ContainsFunc(found.Judged, func(r *trial.Route) bool { return r.Name == s.Route })
 	})
+}
+
+// isOwedByNoRoute goes by the type alone, because the tests have had another broker.
+func (f *finder) isOwedByNoRoute(eventType string) bool {
+	return !slices.ContainsFunc(f.found.Judged, func(r *trial.Route) bool {
+		return slices.ContainsFunc(r.Outputs, func(o route.Output) bool { return strings.HasPrefix(o.Type+manifest.OwedTo, eventType+manifest.OwedTo) })
+	})
+}
+
+func listFew(names []string) string {
+	const maxNames = 8
+	if len(names) > maxNames {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), len(names)-maxNames)
+	}
+	return strings.Join(names, ", ")
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -27,10 +26,9 @@ type ownDatabases struct {
 	byName map[string]*ownDatabase
 	all    []*ownDatabase
 	// byAddress has those that the command has not created. Each port is another server, as with a container for each test.
-	byAddress  map[address]*ownDatabase
-	isInserted map[string]bool
-	failure    error
-	isClosed   bool
+	byAddress map[address]*ownDatabase
+	failure   error
+	isClosed  bool
 }
 
 type address struct {
@@ -49,7 +47,7 @@ type ownDatabase struct {
 }
 
 func newOwnDatabases(s database.Server, trial database.Database) *ownDatabases {
-	return &ownDatabases{server: s, trial: trial, byName: map[string]*ownDatabase{}, byAddress: map[address]*ownDatabase{}, isInserted: map[string]bool{}}
+	return &ownDatabases{server: s, trial: trial, byName: map[string]*ownDatabase{}, byAddress: map[address]*ownDatabase{}}
 }
 
 func (o *ownDatabases) noteFailure(err error) error {
@@ -142,7 +140,7 @@ func (o *ownDatabases) seen(ctx context.Context) (s Seen) {
 			log, logErr := d.logSoFar(ctx)
 			s.Logs, err = append(s.Logs, log), errors.Join(err, logErr)
 		}
-		s.InsertedTables, s.Failure = slices.Sorted(maps.Keys(o.isInserted)), cmp.Or(o.failure, err)
+		s.Failure = cmp.Or(o.failure, err)
 		return err
 	})
 	return s
@@ -220,9 +218,7 @@ func (s *session) prepareFor(ctx context.Context, sql string) {
 }
 
 func (s *session) prepare(ctx context.Context, st statement) error {
-	switch o := s.databases; {
-	case st.action == inserts:
-		o.isInserted[st.name] = true
+	switch {
 	case isOfServer(st.name) && st.action != createsObject:
 	case st.action == createsDatabase:
 		return s.prepareCreation(ctx, st)

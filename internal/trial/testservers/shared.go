@@ -35,7 +35,7 @@ func (s *Servers) DialShared(ctx context.Context, a isolate.Attempt, service *ta
 		}
 		return nil
 	}
-	return &conn{Conn: socket, server: socket, writer: login.WatchStatements(socket, databases.PostgresDialect, func(sql string) {
+	return &conn{Conn: socket, server: socket, tap: &tap{}, writer: login.WatchStatements(socket, databases.PostgresDialect, func(sql string) {
 		for _, st := range statementsIn(sql, databases.PostgresDialect) {
 			_ = prepare(st) // the command then fails with the server's own error
 		}

@@ -19,7 +19,6 @@ const (
 	createsObject
 	createsSchema
 	dropsObject
-	inserts
 )
 
 type statement struct {
@@ -41,7 +40,6 @@ var (
 	definitionPattern = lazyregexp.New(startPattern + `(create|drop)\s+(?:unlogged\s+)?(database|schema|table|type)\s+` + ifPattern + namePattern)
 	templatePattern   = lazyregexp.New(`(?i)\stemplate[\s=]+` + namePattern)
 	usePattern        = lazyregexp.New(startPattern + `use\s+` + namePattern)
-	insertPattern     = lazyregexp.New(startPattern + `insert\s+(?:ignore\s+)?into\s+` + namePattern)
 )
 
 // statementsIn leaves out those without an action.
@@ -59,9 +57,6 @@ func statementsIn(sql string, dialect databases.Dialect) (found []statement) {
 }
 
 func statementOf(text string, dialect databases.Dialect) statement {
-	if match := insertPattern.FindStringSubmatch(text); match != nil {
-		return statement{action: inserts, name: unquote(match[1], dialect)}
-	}
 	if match := usePattern.FindStringSubmatch(text); match != nil {
 		return statement{action: usesDatabase, name: unquote(match[1], dialect)}
 	}

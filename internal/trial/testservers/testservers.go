@@ -15,12 +15,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/isolate/login"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/servers/database/engines"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
 // Servers starts each server when the command first dials it. It is safe for concurrent use.
@@ -28,6 +30,7 @@ type Servers struct {
 	stack     *stack.Stack
 	target    manifest.Target
 	databases *ownDatabases
+	traffic   traffic
 
 	isUsed, isClosed, hasDroppedShared atomic.Bool
 	restartCount                       atomic.Int32
@@ -38,13 +41,17 @@ type Servers struct {
 
 type ownBroker struct {
 	broker.Broker
+	newCodec func() frame.Conversation
 	// logIn may be nil.
 	logIn func(net.Conn) io.ReadWriteCloser
 }
 
 // New returns servers whose databases begin with the tables of the trial's. The caller must close them.
 func New(s *stack.Stack, db database.Database, t manifest.Target) *Servers {
-	return &Servers{stack: s, target: t, databases: newOwnDatabases(s.Database, db), brokerByKind: map[brokers.Kind]*ownBroker{}}
+	return &Servers{
+		stack: s, target: t, databases: newOwnDatabases(s.Database, db), brokerByKind: map[brokers.Kind]*ownBroker{},
+		traffic: traffic{now: db.Now, insertsByTap: map[*tap][]string{}},
+	}
 }
 
 // IsUsed reports whether the command has dialed any of the servers.
@@ -64,11 +71,14 @@ func (s *Servers) Dial(ctx context.Context, a isolate.Attempt) (net.Conn, error)
 		return nil, err
 	}
 	socket, err := new(net.Dialer).DialContext(ctx, "tcp", b.Addr())
-	if err != nil || b.logIn == nil {
-		return socket, err
+	if err != nil {
+		return nil, err
 	}
-	server := b.logIn(socket)
-	return &conn{Conn: socket, server: server, writer: server}, nil
+	var server io.ReadWriteCloser = socket
+	if b.logIn != nil {
+		server = b.logIn(socket)
+	}
+	return &conn{Conn: socket, server: server, writer: server, tap: s.traffic.tapBroker(b.newCodec())}, nil
 }
 
 func (s *Servers) dialDatabase(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
@@ -88,7 +98,11 @@ func (s *Servers) dialDatabase(ctx context.Context, a isolate.Attempt) (net.Conn
 	}
 	server := handshake.Wrap(socket)
 	watched := login.WatchStatements(server, d.Dialect, func(sql string) { session.prepareFor(ctx, sql) })
-	return &conn{Conn: socket, server: server, writer: watched, onClose: sync.OnceFunc(session.end)}, nil
+	tap, endTransaction := s.traffic.tapDatabase(engines.Of(d.Kind).NewCodec(""))
+	return &conn{Conn: socket, server: server, writer: watched, tap: tap, onClose: sync.OnceFunc(func() {
+		session.end()
+		endTransaction()
+	})}, nil
 }
 
 // brokerFor gives the service's kind of broker the service's topics, which the tests may expect to exist.
@@ -111,21 +125,26 @@ func (s *Servers) brokerFor(ctx context.Context, kind brokers.Kind) (*ownBroker,
 		return nil, s.databases.noteFailure(errors.Join(err, started.Close()))
 	}
 	a := stream.Address(started.Addr())
-	s.brokerByKind[kind] = &ownBroker{started, target.BrokerLogin(kind, manifest.BrokerAddress{URL: a.URL, User: a.User, Password: a.Password})}
+	s.brokerByKind[kind] = &ownBroker{started, started.Codec(), target.BrokerLogin(kind, manifest.BrokerAddress{URL: a.URL, User: a.User, Password: a.Password})}
 	return s.brokerByKind[kind], nil
 }
 
-// Seen is what the command has done in its databases.
+// Seen is what the command has done on its servers.
 type Seen struct {
 	Logs []transaction.Log
-	// InsertedTables has each table that an insert has named, whether or not that was committed.
-	InsertedTables []string
+	Sent []transaction.Sent
+	// RolledBackTables has those in which a rollback has undone an insert.
+	RolledBackTables []string
 	// Failure is the first reason for which the command has lacked a server, or a log may lack commits. It may be nil.
 	Failure error
 }
 
 // Seen returns what has happened so far.
-func (s *Servers) Seen(ctx context.Context) Seen { return s.databases.seen(ctx) }
+func (s *Servers) Seen(ctx context.Context) Seen {
+	seen := s.databases.seen(ctx)
+	s.traffic.addTo(&seen)
+	return seen
+}
 
 // Close removes all that the command has stored. A process that it has left behind gets no further server.
 func (s *Servers) Close(ctx context.Context) error {
@@ -145,16 +164,22 @@ type conn struct {
 	net.Conn
 	server io.ReadCloser
 	writer io.Writer
+	tap    *tap
 	// onClose may be nil.
 	onClose func()
 }
 
-func (c *conn) Read(p []byte) (int, error) { return c.server.Read(p) }
+func (c *conn) Read(p []byte) (int, error) {
+	n, err := c.server.Read(p)
+	c.tap.read(frame.FromServer, p[:n])
+	return n, err
+}
 
 func (c *conn) Write(p []byte) (int, error) {
 	if len(p) == 0 { // a login that greets first would never take it
 		return 0, nil
 	}
+	c.tap.read(frame.FromClient, p)
 	return c.writer.Write(p)
 }
 

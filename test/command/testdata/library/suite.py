@@ -1,5 +1,6 @@
 """The library's tests. Each argument names one way in which teams prepare their database."""
 import os
+import socket
 import sys
 import urllib.request
 from pathlib import Path
@@ -52,6 +53,18 @@ def schemas() -> None:
 
 def apart() -> None:
     test_loans(library.connect())
+
+
+def early() -> None:
+    db = library.connect()
+    test_loans(db)
+    db.run("BEGIN")
+    reader = db.run("INSERT INTO readers (email) VALUES ('bo@example.test') RETURNING id")[0][0]
+    body = f'{{"type": "reader.joined", "reader_id": {reader}}}'
+    with socket.create_connection(("localhost", 6379)) as redis:
+        redis.sendall(f"*3\r\n$5\r\nLPUSH\r\n$4\r\njobs\r\n${len(body)}\r\n{body}\r\n".encode())
+        assert redis.recv(16) == b":1\r\n"
+    db.run("COMMIT")
 
 
 def rollback() -> None:
