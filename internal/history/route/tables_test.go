@@ -260,6 +260,25 @@ func TestARelayThatLeavesRowsWaitingDoesNotPreventARepeat(t *testing.T) {
 	}
 }
 
+func TestARelayThatMarksUnsentRowsDoesNotPreventARepeat(t *testing.T) {
+	const unnamed = "order.placed does not say which request it belongs to"
+	for name, c := range map[string]struct{ body, firstTable, want string }{
+		"lost":               {`{"type":"order.placed","order":"1002"}`, "orders", ""},
+		"bundled":            {`{"type":"order.placed","order":"1002","more":["1003"]}`, "orders", unnamed},
+		"summed up":          {`{"type":"orders.changed"}`, "orders", unnamed},
+		"of one change only": {`{"type":"order.placed","order":"1002"}`, "outbox", MarksUnsentRows},
+	} {
+		r, l := mustLearn(t, shopLesson(1)), shopLesson(3)
+		for _, id := range []string{"2001", "2002", "2003"} {
+			l.Commits = append(l.Commits, commitOf(time.Minute, faults.Relay, rowOf(outboxrow.Delete, "outbox", id)))
+		}
+		r.CountsPending, r.First.Table, l.Sent = true, c.firstTable, l.Sent[:2]
+		l.Sent[1].Body = []byte(c.body)
+		_, obstacle := r.Repeat(r.Request, l)
+		wantEqual(t, name, obstacle, c.want)
+	}
+}
+
 func TestAReferenceNamesItsRowWithoutAnIndex(t *testing.T) {
 	for column, want := range map[string]string{"reference": "update orders", "colour": "insert outbox"} {
 		const body = `{"about":"red"}`

@@ -253,6 +253,8 @@ func (o *offer) explainUnusable() error {
 		return Error{fmt.Errorf("the service answered no request before its client gave up\n%s", o.app.LogTail())}
 	} else if len(exchanges) == 0 && tests != nil && tests.WhyUnusable() != "" {
 		return Error{errors.New(tests.WhyUnusable())}
+	} else if len(exchanges) == 0 && r.commandFailure() != "" && !r.hasUsedShared.Load() {
+		return Error{fmt.Errorf("the command has failed before it sent a request to port %d or dialed a database; correct what its output says", r.proxy.Port)}
 	} else if len(exchanges) == 0 {
 		return Error{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port", r.proxy.Port)}
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -62,4 +64,15 @@ func (l *lesson) repeatWith(ctx context.Context, job lessonJob, request manifest
 		l.judged.NoteUnconfirmedBy(l.judged.Repeated)
 	}
 	return found, err
+}
+
+// noteObstacle keeps a run from passing if the repeats of a route may have shown a bug.
+func (f *finder) noteObstacle(name string, o obstacle) {
+	doubt, waiver := fmt.Sprintf("when %s was sent up to %d times without any fault, %s", name, repeatCount, o.why), "repeats of "+name
+	switch {
+	case o.isExit:
+		f.found.Doubts = append(f.found.Doubts, doubt)
+	case o.why == route.MarksUnsentRows && !slices.Contains(f.run.Target.Requests.Waives, waiver):
+		f.found.Doubts = append(f.found.Doubts, fmt.Sprintf("%s; if it merges such events by design, list '%s' under requests.waives", doubt, waiver))
+	}
 }

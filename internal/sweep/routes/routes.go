@@ -276,9 +276,7 @@ func (f *finder) findOrder(ctx context.Context, name string) error {
 		err := f.run.OnJobs(ctx, 1, func(ctx context.Context, job sweep.RequestObserver, _ int) error {
 			o, err := l.tryToRepeat(ctx, f.lessonJob(job))
 			f.run.Options.Log.Debug("route tried as an order", "route", l.judged.Name, "obstacle", o.why)
-			if o.isExit {
-				f.found.Doubts = append(f.found.Doubts, fmt.Sprintf("when %s was sent up to %d times without any fault, %s", l.judged.Name, repeatCount, o.why))
-			}
+			f.noteObstacle(l.judged.Name, o)
 			return err
 		})
 		if err != nil || l.judged.Repeated != nil {

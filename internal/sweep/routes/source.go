@@ -1,6 +1,7 @@
 package routes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,9 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/host/logcause"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/request/har"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
@@ -124,18 +127,25 @@ func (s source) awaitCommand(ctx context.Context, app service) error {
 	return nil
 }
 
-// lastLines keeps the end of a command's output.
+// failedTestPattern matches the line by which the common test runners name a test that has failed.
+var failedTestPattern = lazyregexp.New(`^(FAIL(ED)?:?|--- FAIL:|not ok|\[ERROR\]) +\S`)
+
+// lastLines keeps the end of a command's output, and the first test that has failed.
 type lastLines struct {
-	mu    sync.Mutex
-	lines []string
+	mu         sync.Mutex
+	lines      []string
+	failedTest string
 }
 
 func (l *lastLines) add(line string) {
 	const maxLines, maxBytes = 2, 200
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if line = strings.TrimSpace(line); len(line) > maxBytes {
+	if line = strings.TrimSpace(logcause.Clean(line)); len(line) > maxBytes {
 		line = line[:maxBytes] + "..." // the mark lets the beginning of a secret be masked
+	}
+	if l.failedTest == "" && failedTestPattern.MatchString(line) {
+		l.failedTest = strings.ToValidUTF8(line, "")
 	}
 	if line != "" {
 		l.lines = append(l.lines[max(0, len(l.lines)-maxLines+1):], strings.ToValidUTF8(line, ""))
@@ -145,7 +155,7 @@ func (l *lastLines) add(line string) {
 func (l *lastLines) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return strings.Join(l.lines, " ")
+	return cmp.Or(l.failedTest, strings.Join(l.lines, " "))
 }
 
 // service implements [capture.Service].
