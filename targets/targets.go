@@ -32,6 +32,7 @@ type (
 	App            = manifest.App            // the role that writes orders
 	Request        = manifest.Request        // an HTTP request, a gRPC call or a command
 	Requests       = manifest.Requests       // where the owner's requests come from
+	TestServers    = manifest.TestServers    // whose servers a test command gets
 	Route          = manifest.Route          // what one kind of those requests owes
 	Operation      = manifest.Operation      // something else that a client does to an order
 	EventState     = manifest.EventState     // how far an earlier event may have come before an operation
@@ -52,6 +53,12 @@ type (
 	RoleFunc       = manifest.RoleFunc       // a role that is a Go function
 	Problem        = manifest.Problem        // one mistake in a manifest, with its position and its fix
 	Problems       = manifest.Problems       // the error of Load and Parse for a manifest with mistakes
+)
+
+// These constants are the values of Requests.Servers.
+const (
+	SharedServers = manifest.SharedServers
+	OwnServers    = manifest.OwnServers
 )
 
 // RequestKind says how a request reaches the app.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -44,4 +45,4 @@ func (r Routes) warningsOfTests() (warnings []report.Violation) {
 	return warnings
 }
 
-func isTransaction(r *trial.Route) bool { return r.Request.Transaction != nil }
+func isTransaction(r *trial.Route) bool { return r.Request.Kind() == manifest.RequestTransaction }

@@ -47,7 +47,7 @@ func (n *Namer) AddRows(rows []outboxrow.Change) {
 
 // NameOf returns the name of the request's route.
 func (n *Namer) NameOf(r manifest.Request) string {
-	if r.Transaction != nil {
+	if r.Kind() == manifest.RequestTransaction {
 		return r.Name()
 	}
 	if r.Kind() == manifest.RequestCommand {

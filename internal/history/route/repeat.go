@@ -33,7 +33,7 @@ func (r *Route) MayRepeat(l Lesson) bool {
 // firstOfRepeats is [Route.First] for a repeated route. A transaction of the tests can make the same change again, with a new event.
 // No consumer may get that, because the service would never send it twice.
 func (r *Route) firstOfRepeats(l Lesson) Change {
-	hasOwnEvent := r.Request.Transaction != nil && len(r.Outbox) == 1 && len(l.Delivered) == 0
+	hasOwnEvent := r.Request.Kind() == manifest.RequestTransaction && len(r.Outbox) == 1 && len(l.Delivered) == 0
 	if r.First.Kind != outboxrow.Insert && hasOwnEvent && len(r.jobEffects) == 0 {
 		return Change{outboxrow.Insert, r.Outbox[0]}
 	}

@@ -43,9 +43,16 @@ type Request struct {
 	// ID is a field rule (header: or body:) that selects the order's id in the response to the last request of
 	// [App.Place]. The app then names the orders, and no request needs to carry a token.
 	ID string `yaml:"id,omitempty"`
-	// Transaction takes the place of all other fields in a request that a run has taken from the tests. No manifest has it.
-	Transaction Transaction `json:"-" yaml:"-"`
+
+	// transaction takes the place of all other fields in a request that a run has taken from the tests.
+	transaction Transaction
 }
+
+// RequestFor returns the request that commits a transaction again.
+func RequestFor(t Transaction) Request { return Request{transaction: t} }
+
+// TransactionOf returns nil unless the request is a result of [RequestFor].
+func TransactionOf(r Request) Transaction { return r.transaction }
 
 // Transaction is what a test has committed.
 type Transaction interface {
@@ -77,7 +84,7 @@ func (r Request) Kind() RequestKind {
 		return RequestGRPC
 	case len(r.Run) > 0:
 		return RequestCommand
-	case r.Transaction != nil:
+	case r.transaction != nil:
 		return RequestTransaction
 	}
 	return ""
@@ -88,8 +95,8 @@ func (r Request) Name() string {
 	if r.Kind() == RequestCommand {
 		return "the command " + r.Run[0]
 	}
-	if r.Transaction != nil {
-		return r.Transaction.Name()
+	if r.transaction != nil {
+		return r.transaction.Name()
 	}
 	return r.HTTP + r.GRPC
 }

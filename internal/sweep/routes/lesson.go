@@ -132,7 +132,7 @@ func (p *playback) isLikePass(l *lesson) bool {
 	if !l.hasWorked() || l.mayHaveExpired || p.hasDoneLess(l) {
 		return false
 	}
-	return l.request.Transaction != nil || p.background.BacklogAt(l.SentAt, p.whole.Activity, l.learned.Outbox).IsClearedBy(l.rest, l.Activity)
+	return l.request.Kind() == manifest.RequestTransaction || p.background.BacklogAt(l.SentAt, p.whole.Activity, l.learned.Outbox).IsClearedBy(l.rest, l.Activity)
 }
 
 func (p *playback) tryLessonOnce(ctx context.Context, job lessonJob, l *lesson) (*lesson, error) {
@@ -237,7 +237,7 @@ func (l *lesson) routeFor(entry manifest.Route) (*route.Route, error) {
 		r.ForgetOutputsOfFirstChange()
 	}
 	// A pipe and a transaction have no client that retries, and no client would repeat two requests.
-	hasNoClient := manifest.IsPipedOrder(l.request) || l.request.Transaction != nil
+	hasNoClient := manifest.IsPipedOrder(l.request) || l.request.Kind() == manifest.RequestTransaction
 	if isOfJobs || len(l.companions) > 0 || hasNoClient {
 		return r, nil
 	}

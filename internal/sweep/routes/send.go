@@ -124,7 +124,7 @@ func (l *lesson) send(ctx context.Context, o *trial.Observed, request manifest.R
 
 // sendAgain sets [route.Lesson.Again]. Only for a request with a key is it worth waiting for what follows the answer.
 func (l *lesson) sendAgain(ctx context.Context, o *trial.Observed) error {
-	if len(l.companions) > 0 || l.request.Transaction != nil {
+	if len(l.companions) > 0 || l.request.Kind() == manifest.RequestTransaction {
 		return nil
 	}
 	begin := o.Elapsed()

@@ -78,7 +78,7 @@ func (p *Player) PlayTests(ctx context.Context, tests Tests) error {
 	for _, script := range tests.Scripts {
 		p.awaitPause(ctx) // the workers may still need the last one's rows
 		p.afterFixtures(ctx, script, func(context.Context) error { return nil })
-		request := manifest.Request{Transaction: script}
+		request := manifest.RequestFor(script)
 		p.WatchListed(ctx, request, func() manifest.Request {
 			p.live.Instances.SendSetupRequest(ctx, app, request)
 			return request
@@ -100,7 +100,7 @@ func (p *Player) afterFixtures(ctx context.Context, script *transaction.Script, 
 
 // mayStoreNoEvent is true of a transaction whose tables only might be outboxes.
 func mayStoreNoEvent(r manifest.Request) bool {
-	script, isScript := r.Transaction.(*transaction.Script)
+	script, isScript := manifest.TransactionOf(r).(*transaction.Script)
 	return isScript && !script.HasOutboxRow()
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/servers/database/engines"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // firstOrder is the token of a trial's first order, which keeps the values of the tests.
@@ -31,7 +32,7 @@ func (e exchange) commitTransaction(ctx context.Context) error {
 		prefix = order + "-"
 	}
 	if err = client.Begin(ctx); err == nil {
-		err = e.Transaction.Write(prefix, func(sql string) (string, error) { return client.QueryText(ctx, sql) })
+		err = manifest.TransactionOf(e.Request).Write(prefix, func(sql string) (string, error) { return client.QueryText(ctx, sql) })
 	}
 	if err != nil {
 		return &notSentError{err.Error(), "let your tests and your service have the same tables"}
