@@ -151,7 +151,8 @@ func (r *Route) givesEachCall(count int, events []event, l Lesson) bool {
 	}
 	// A relay that stops after some events, or marks more rows than it sends, has a bug that only a repeated route can show.
 	hasStalled := r.CountsPending && a.Pending > 0 && len(idsByCall) > 1
-	mayLack := hasStalled || r.marksUnsentRows(l) && len(callByName) >= len(l.Calls) && !r.mayHaveBundled(l)
+	hasLost := r.marksUnsentRows(l) && len(callByName) >= len(l.Calls) && !r.mayHaveBundled(l)
+	mayLack := hasStalled || hasLost
 	return idsByCall[""] == nil && !slices.ContainsFunc(l.Calls, func(c Call) bool {
 		got := len(idsByCall[c.Token])
 		return got > count || got < count && !mayLack

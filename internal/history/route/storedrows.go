@@ -68,7 +68,8 @@ func (l Lesson) HasRelayedFirstCommit() bool {
 	writes, events := writesOf(l), eventsIn(l.Sent...)
 	return slices.ContainsFunc(writes, func(w write) bool {
 		isSent := slices.ContainsFunc(events, func(e event) bool { return e.hasPrimaryKeyOf(w.Change) && e.surelyNames(w) })
-		return w.commit == writes[0].commit && w.Adds() && (w.isTakenUp || isSent)
+		isRelayed := w.isTakenUp || isSent
+		return w.commit == writes[0].commit && w.Adds() && isRelayed
 	})
 }
 

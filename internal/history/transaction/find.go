@@ -106,7 +106,8 @@ func (s *Schema) link(log Log) (own []*commit) {
 			continue
 		}
 		schema := c.rows[0].schemaOfTests()
-		if c.before = lastBySchema[schema]; c.before != nil {
+		c.before = lastBySchema[schema]
+		if c.before != nil {
 			c.before.after = c
 		}
 		lastBySchema[schema] = c

@@ -37,8 +37,10 @@ func (s *Schema) newScript(c *commit) *Script {
 	mentions := lists.Map(rows, mentionsIn)
 	for i, r := range rows {
 		isCounted := r.Kind == outboxrow.Insert && slices.Contains(r.table.Counted, r.key().Name)
-		script.isRenumbered[i] = isCounted && (r.isInOutbox() || isReadable && s.areAllMentionsClear(rows, mentions, i))
-		if r.Adds() && (isReadable || r.isInOutbox() && !isBinary(r)) {
+		mayGetNumber := r.isInOutbox() || isReadable && s.areAllMentionsClear(rows, mentions, i)
+		mayGetTexts := isReadable || r.isInOutbox() && !isBinary(r)
+		script.isRenumbered[i] = isCounted && mayGetNumber
+		if r.Adds() && mayGetTexts {
 			script.noteUniqueValues(r)
 		}
 	}
@@ -98,7 +100,8 @@ func (s *Script) noteUniqueValues(r row) {
 			continue
 		}
 		isText := strings.Contains(c.Type, "text") || strings.Contains(c.Type, "char")
-		if isGenerated(c.Value) && (c.Type == "uuid" || c == r.key() || r.isInOutbox()) {
+		mayBeID := c.Type == "uuid" || c == r.key() || r.isInOutbox()
+		if isGenerated(c.Value) && mayBeID {
 			s.generatedIDs = lists.AppendNew(s.generatedIDs, c.Value)
 		} else if isText && slices.ContainsFunc(r.table.Keys, func(key []string) bool { return slices.Equal(key, []string{c.Name}) }) {
 			s.uniqueTexts = lists.AppendNew(s.uniqueTexts, c.Value)

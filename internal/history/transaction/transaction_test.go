@@ -68,7 +68,8 @@ func written(t rapid.TB, s *transaction.Script, prefix string) string {
 	var all []string
 	next := 499
 	if err := s.Write(prefix, func(sql string) (string, error) {
-		if all = append(all, sql); strings.Contains(sql, "RETURNING") || strings.Contains(sql, "LAST_INSERT_ID") {
+		all = append(all, sql)
+		if strings.Contains(sql, "RETURNING") || strings.Contains(sql, "LAST_INSERT_ID") {
 			next++
 		}
 		return fmt.Sprint(next), nil

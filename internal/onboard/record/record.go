@@ -130,7 +130,8 @@ func (r *Recorder) portOfClients() int {
 
 // Close ends the command, and frees the port.
 func (r *Recorder) Close() {
-	if r.killCommand(); r.proxy != nil {
+	r.killCommand()
+	if r.proxy != nil {
 		r.proxy.Close()
 	}
 	r.command.Store(nil)

@@ -69,7 +69,8 @@ func (o *offer) readTests(ctx context.Context) (isRepeated bool, err error) {
 	}
 	o.reading.Lock()
 	tests, err := routes.ReadTests(context.WithoutCancel(ctx), r.last.observed, o.servers.Servers)
-	if o.reading.Unlock(); err != nil {
+	o.reading.Unlock()
+	if err != nil {
 		return false, err
 	}
 	hasFailed, hasRequests := r.commandFailure() != "", len(r.proxy.Exchanges()) > 0

@@ -252,7 +252,8 @@ func (p *Player) withDatabase(ctx context.Context, s *sample, use func(context.C
 
 func (p *Player) begin(ctx context.Context, s *sample, request manifest.Request, isRead bool) (err error) {
 	s.Name, s.IsRead = p.namer.NameOf(request), isRead
-	if s.state = p.stateByScript[manifest.TransactionOf(request)]; s.state != nil {
+	s.state = p.stateByScript[manifest.TransactionOf(request)]
+	if s.state != nil {
 		return nil
 	}
 	if p.outlinesByName[s.Name] == nil && !isRead {

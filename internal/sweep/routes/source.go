@@ -141,7 +141,8 @@ func (l *lastLines) add(line string) {
 	const maxLines, maxBytes = 2, 200
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if line = strings.TrimSpace(logcause.Clean(line)); len(line) > maxBytes {
+	line = strings.TrimSpace(logcause.Clean(line))
+	if len(line) > maxBytes {
 		line = line[:maxBytes] + "..." // the mark lets the beginning of a secret be masked
 	}
 	if l.failedTest == "" && failedTestPattern.MatchString(line) {

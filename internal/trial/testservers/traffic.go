@@ -79,7 +79,8 @@ func (t *traffic) tapDatabase(codec frame.Conversation) (_ *tap, end func()) {
 		if e.Error == "" {
 			t.noteInserts(own, requested)
 		}
-		if requested = nil; !e.InTransaction {
+		requested = nil
+		if !e.InTransaction {
 			t.endTransaction(own, e.TransactionOutcome != history.EndedRollback)
 		}
 	}
