@@ -89,6 +89,7 @@ func LearnBackground(p Pass) Background {
 	for change, times := range timesByChange {
 		b.Changes[change] = b.Changes[change] || p.recursInIdleTime(times)
 	}
+	p.addUpserts(b.Changes, timesByChange)
 	b.noise, b.announced, b.timerMails = p.noisyColumnsOf(b.Changes), p.announcedRows(), p.mailsOfTimers()
 	for _, e := range eventsIn(p.Sent...) {
 		if e.At >= p.Requests[0].SentAt && !e.isCallOfConsumer() && !b.isMailOfTimer(e) {
@@ -106,6 +107,18 @@ func LearnBackground(p Pass) Background {
 		b.learnShortRest(p)
 	}
 	return b
+}
+
+// addUpserts takes an insert for an update of idle time, unless a request may have made one. A heartbeat inserts its row again
+// after a state has replaced it.
+func (p Pass) addUpserts(isUsual map[Change]bool, timesByChange map[Change][]time.Duration) {
+	for change, times := range timesByChange {
+		insert := Change{outboxrow.Insert, change.Table}
+		followsRequest := slices.ContainsFunc(timesByChange[insert], func(at time.Duration) bool { return at >= p.Requests[0].SentAt })
+		if change.Kind == outboxrow.Update && p.recursInIdleTime(times) && !followsRequest {
+			isUsual[insert] = true
+		}
+	}
 }
 
 func (p Pass) idleSince() time.Duration { return p.Requests[len(p.Requests)-1].AnsweredAt }

@@ -2,10 +2,12 @@ package route
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lazyregexp"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -35,16 +37,22 @@ func RoleOfTable(row outboxrow.Change, isPolled bool) TableRole {
 	return OrdinaryTable
 }
 
+// handlerColumnPattern matches the column by which a job queue chooses the code for a job.
+var handlerColumnPattern = lazyregexp.New(`(?i)^(name|queue|worker|handler|class)(_?name)?$`)
+
 // StoredTypeOf returns the type of the event or the job that a row holds, or "".
 func StoredTypeOf(row outboxrow.Change) string {
-	ofColumn := ""
+	ofColumn, ofQueue := "", ""
 	for _, c := range row.Row {
 		isOfEvent := typeColumnPattern.MatchName(c.Name) && !strings.Contains(strings.ToLower(c.Name), "aggregate")
 		if isOfEvent && typeValuePattern.MatchString(c.Value) {
 			ofColumn = cmp.Or(ofColumn, withoutIDs(c.Value))
 		}
+		if handlerColumnPattern.MatchName(c.Name) && typeValuePattern.MatchString(c.Value) && c.Value != "default" {
+			ofQueue = cmp.Or(ofQueue, withoutIDs(c.Value))
+		}
 	}
-	return cmp.Or(typeIn(eventOfRow(row).fields), ofColumn)
+	return cmp.Or(typeIn(eventOfRow(row).fields), ofColumn, ofQueue)
 }
 
 // KindOfRow returns the same text for two rows that have been changed alike.
@@ -79,4 +87,22 @@ func TypeOf(m manifest.Message) string {
 		return events[0].eventType
 	}
 	return ""
+}
+
+// ShapeOf returns what a handler may branch on: the words in a row's own columns, and the names of all fields with a mark on each
+// that is empty or zero.
+func ShapeOf(row outboxrow.Change) (words, fields []string, emptyCount int) {
+	for _, c := range row.Row {
+		if typeValuePattern.MatchString(c.Value) && !looksLikeID(c.Value) && !hasGeneratedPart(c.Value) {
+			words = append(words, c.Value)
+		}
+	}
+	for _, f := range eventOfRow(row).fields {
+		isEmpty := strings.Trim(f.Value, "0.") == "" || f.Value == "false"
+		if isEmpty {
+			emptyCount++
+		}
+		fields = lists.AppendNew(fields, fmt.Sprint(f.Name, isEmpty))
+	}
+	return words, fields, emptyCount
 }

@@ -30,7 +30,7 @@ type Commit struct {
 
 // Findings are what the logs show.
 type Findings struct {
-	// Scripts has one for each event, or set of events, in the order of their first commits.
+	// Scripts has one for each event, or set of events, in the order of their first commits. A few variants follow them.
 	Scripts []*Script
 	Splits  []Split
 	// SentTypes has the types of the messages that the tests have sent themselves.
@@ -67,6 +67,9 @@ type commit struct {
 	kind string
 	// wear grows with the signs that a relay has had its events already.
 	wear int
+	// words, fields and emptyCount are the results of [route.ShapeOf] for its events.
+	words, fields string
+	emptyCount    int
 }
 
 // Find reads the logs of all the tests' databases.
@@ -84,17 +87,44 @@ func Find(logs []Log, sent []Sent, s *Schema) (found Findings) {
 	}
 	names, byName := groupByName(own)
 	samples := lists.Map(names, func(name string) *commit { return bestOf(byName[name], countByKind) })
+	var variants []*commit
 	for _, c := range samples {
 		if s.isFixture(c, samples) {
 			found.Fixtures = append(found.Fixtures, c.name)
 			continue
 		}
 		found.Scripts = append(found.Scripts, s.newScript(c))
+		variants = append(variants, variantsOf(c, byName[c.name])...)
 		if split, isSplit := s.splitOf(byName[c.name], countByKind); isSplit {
 			found.Splits = append(found.Splits, split)
 		}
 	}
+	found.Scripts = append(found.Scripts, lists.Map(variants, s.newScript)...)
 	return found
+}
+
+// variantsOf returns other commits of the sample's event, for which a handler may take another branch. An event that commits alone
+// and differs only in its fields is likely to be malformed on purpose.
+func variantsOf(sample *commit, alike []*commit) (variants []*commit) {
+	const maxVariants = 3
+	isKnown := map[string]bool{}
+	isNew := func(c *commit, shape string) bool {
+		wasKnown := isKnown[shape]
+		isKnown[shape] = true
+		return !wasKnown && c != sample && len(variants) < maxVariants
+	}
+	all := lists.Keep(append([]*commit{sample}, alike...), func(c *commit) bool { return c.wear == sample.wear && c.isAlone() == sample.isAlone() })
+	for _, c := range all {
+		if isNew(c, c.words) {
+			variants = append(variants, c)
+		}
+	}
+	for _, c := range slices.Concat(variants, all) {
+		if isNew(c, c.kind+c.fields) && !c.isAlone() && !slices.Contains(variants, c) {
+			variants = append(variants, c)
+		}
+	}
+	return variants
 }
 
 // link returns the log's own commits. They lead back to the inherited ones. A schema that only the tests have is like a database.
@@ -133,15 +163,18 @@ func (c *commit) events() []row {
 
 func (c *commit) describe() {
 	const maxTypes = 3
-	kinds, types := map[string]bool{}, map[string]bool{}
+	kinds, types, words, fields := map[string]bool{}, map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, r := range c.rows {
 		kinds[route.KindOfRow(r.Change)] = true
 	}
 	for _, r := range c.events() {
 		subject := c.rows[max(0, slices.IndexFunc(c.rows, func(other row) bool { return !other.isInOutbox() }))]
 		types[cmp.Or(route.StoredTypeOf(r.Change), strings.TrimSpace(subject.Kind+" "+subject.Table))] = true
-		c.wear = max(c.wear, wearOf(r))
+		ownWords, ownFields, emptyCount := route.ShapeOf(r.Change)
+		words[fmt.Sprint(ownWords)], fields[fmt.Sprint(ownFields)] = true, true
+		c.wear, c.emptyCount = max(c.wear, wearOf(r)), max(c.emptyCount, emptyCount)
 	}
+	c.words, c.fields = fmt.Sprint(words), fmt.Sprint(fields)
 	if len(types) > 0 {
 		sorted := slices.Sorted(maps.Keys(types))
 		c.name = NamePrefix + strings.Join(sorted[:min(len(sorted), maxTypes)], ", ")
@@ -188,7 +221,7 @@ func (c *commit) isAlone() bool { return len(lists.Keep(c.rows, row.isInOutbox))
 // bestOf prefers what the service's own code is likeliest to have committed: a new event with its change, of the commonest kind.
 func bestOf(alike []*commit, countByKind map[string]int) *commit {
 	return slices.MinFunc(alike, func(a, b *commit) int {
-		return cmp.Or(a.wear-b.wear, lists.TrueFirst(!a.isAlone(), !b.isAlone()), countByKind[b.kind]-countByKind[a.kind])
+		return cmp.Or(a.wear-b.wear, lists.TrueFirst(!a.isAlone(), !b.isAlone()), countByKind[b.kind]-countByKind[a.kind], a.emptyCount-b.emptyCount)
 	})
 }
 

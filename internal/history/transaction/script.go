@@ -20,7 +20,7 @@ type Script struct {
 	isRenumbered map[int]bool
 	// generatedIDs are replaced at each commit, and uniqueTexts at each but the first of a trial.
 	generatedIDs, uniqueTexts []string
-	hasOutboxRow              bool
+	hasOutboxRow, isAlone     bool
 }
 
 // placeholderMark is of a private use area, so no test has a reason to store it.
@@ -29,7 +29,7 @@ const placeholderMark = "\uf8f0"
 func placeholder(rowIndex int) string { return fmt.Sprint(placeholderMark, rowIndex, placeholderMark) }
 
 func (s *Schema) newScript(c *commit) *Script {
-	script := &Script{name: c.name, writer: writer{c.at}, fixtures: fixturesOf(c), isRenumbered: map[int]bool{}, hasOutboxRow: c.events()[0].isInOutbox()}
+	script := &Script{name: c.name, writer: writer{c.at}, fixtures: fixturesOf(c), isRenumbered: map[int]bool{}, hasOutboxRow: c.events()[0].isInOutbox(), isAlone: c.isAlone()}
 	rows := lists.Keep(c.rows, func(r row) bool { return r.Kind != outboxrow.Truncate })
 	// An event that is seen to name no row may name one in an encoding.
 	_, isReadable := s.rowNamedBy(c, c)
@@ -114,6 +114,9 @@ func (s *Script) Name() string { return s.name }
 
 // HasOutboxRow is false if only a trial can tell whether any of its rows waits for a relay.
 func (s *Script) HasOutboxRow() bool { return s.hasOutboxRow }
+
+// IsAlone reports whether the transaction has changed nothing but outboxes, as a test of a relay does.
+func (s *Script) IsAlone() bool { return s.isAlone }
 
 // Fixtures returns the statements that store the rows from before the transaction. They remove the rows that would be in the way.
 func (s *Script) Fixtures() (begin string, statements []string) {

@@ -27,7 +27,7 @@ func shop(dialect databases.Dialect) *transaction.Schema {
 	}
 	return transaction.NewSchema([]*transaction.Table{
 		table("users", false, "name", "photo"), table("orders", false, "user_id", "ref", "status"), table("audit_events", false, "action"),
-		table("outbox", true, "type", "payload", "attempts", "event_id", "due_at", "aggregate_id"), table("schema_migrations", false),
+		table("outbox", true, "type", "payload", "attempts", "event_id", "due_at", "aggregate_id", "name"), table("schema_migrations", false),
 	})
 }
 
@@ -99,6 +99,26 @@ func TestEachEventOfTheServiceGetsOneScript(t *testing.T) {
 		if got := namesOf(find(commits...)); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
+	}
+}
+
+func TestAnEventGetsAScriptForEachShapeOfItsRow(t *testing.T) {
+	deposit := func(amount string) string { return order + " | " + event("deposit.made", `{"amount": `+amount+`}`) }
+	job := func(queue string) string {
+		return order + " | insert outbox id[bigint]:1 name[text]:'" + queue + "' payload[jsonb]:'{}'"
+	}
+	for want, commits := range map[string][]string{
+		"[deposit.made] []":              {deposit("500"), deposit("700")},
+		"[deposit.made deposit.made] []": {deposit("0"), deposit("500"), deposit("700")},
+		"[grant-credits trial-end] []":   {job("grant-credits"), job("trial-end")},
+		"[order.paid] []":                {event("order.paid", `{"order_id": 1}`), event("order.paid", `{"oops": 1}`)},
+	} {
+		if got := namesOf(find(commits...)); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+	if got := written(t, find(deposit("0"), deposit("500")).Scripts[0], ""); !strings.Contains(got, "500}") {
+		t.Errorf("the first script has no amount: %s", got)
 	}
 }
 

@@ -316,7 +316,9 @@ func (p *Player) keepOneOfEachKind() {
 		for ; len(commits) > 0 && commits[0].At < s.SentAt; commits = commits[1:] {
 			rows = append(rows, commits[0].Changes...)
 		}
-		if s.kind = kinds[s.position]; !s.mayHaveOutput(s.kind) || !coverage.Add(s.routeAndOutcome(), s.kind) {
+		s.kind = kinds[s.position]
+		isChosen := s.request.Kind() == manifest.RequestTransaction // for values that no step may show
+		if !s.mayHaveOutput(s.kind) || !coverage.Add(s.routeAndOutcome(), s.kind) && !isChosen {
 			continue
 		}
 		s.earlierRows, s.earlierRequests = slices.Clip(rows), p.played[:s.position]

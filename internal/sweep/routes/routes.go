@@ -147,7 +147,7 @@ func baseName(name string) string {
 func (f *finder) nameRoutes() {
 	var names []string
 	kindsByName := map[string][]*lesson{}
-	for _, l := range lists.Keep(f.lessons, func(l *lesson) bool { return !l.isEmptyFailure() && !l.storesNoEvent() }) {
+	for _, l := range lists.Keep(f.lessons, func(l *lesson) bool { return !l.isEmptyFailure() && !l.storesNoEvent() && !f.isFixture(l) }) {
 		if kindsByName[l.Name] == nil {
 			names = append(names, l.Name)
 		}

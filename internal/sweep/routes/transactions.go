@@ -109,6 +109,14 @@ func (l *lesson) storesNoEvent() bool {
 	return mayStoreNoEvent(l.request) && (l.isSilent() || !l.HasRelayedFirstCommit())
 }
 
+// isFixture is true of an outbox row that has committed alone, and from which nothing has followed, beside rows that have worked.
+func (f *finder) isFixture(l *lesson) bool {
+	script, isScript := manifest.TransactionOf(l.request).(*transaction.Script)
+	hasOutput := func(x *lesson) bool { return x.hasWorked() && (!x.isSilent() || x.ofJobs != nil) }
+	isSilentRow := isScript && script.IsAlone() && l.isSilent() && l.ofJobs == nil
+	return isSilentRow && slices.ContainsFunc(f.lessons, hasOutput)
+}
+
 // accountForTests says what the tests have shown beyond their routes.
 func (f *finder) accountForTests() {
 	found := &f.found
@@ -117,6 +125,11 @@ func (f *finder) accountForTests() {
 	}
 	if names := f.tests.Fixtures; len(names) > 0 {
 		found.Notes = append(found.Notes, "Only the tests themselves seem to write these, so they are not tested: "+strings.Join(names, "; ")+".")
+	}
+	for _, l := range lists.Keep(f.lessons, f.isFixture) {
+		if !slices.ContainsFunc(found.Judged, func(r *trial.Route) bool { return r.Name == l.Name }) {
+			found.Notes = lists.AppendNew(found.Notes, l.Name+" is not tested: your tests have committed its row alone, and nothing has followed from it.")
+		}
 	}
 	if types := lists.Keep(f.tests.SentTypes, f.isOwedByNoRoute); len(types) > 0 {
 		found.Notes = append(found.Notes, "Your tests have sent "+listFew(types)+" from their own process. If your service sends that, only a request can test it.")

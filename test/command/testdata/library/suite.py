@@ -31,6 +31,7 @@ def workers() -> None:
     test_loans(db)
     db.run("""INSERT INTO outbox (type, payload, attempts) VALUES ('loan.lost', '{"loan_id": 1}', 4)""")
     db.run("INSERT INTO outbox (type, payload) VALUES ('test.ping', '{}')")
+    db.run("""INSERT INTO outbox (type, payload) VALUES ('loan.odd', '{"reader_id": 1}')""")
     del db
     admin.run('DROP DATABASE "Worker-1"')
 
