@@ -25,13 +25,14 @@ func (l *Live) NewTestServers() *testservers.Servers {
 func (l *Live) Schema(ctx context.Context) (*transaction.Schema, error) {
 	tables, tablesErr := l.DB.Tables(ctx)
 	constraints, constraintsErr := l.DB.Constraints(ctx)
-	if err := errors.Join(tablesErr, constraintsErr); err != nil {
+	isFilled, commitsErr := l.filledTables(ctx)
+	if err := errors.Join(tablesErr, constraintsErr, commitsErr); err != nil {
 		return nil, err
 	}
 	isPolled := l.polledTables()
 	var all []*transaction.Table
 	for _, t := range tables {
-		own := &transaction.Table{Table: t.Definition(), IsPolled: isPolled[strings.ToLower(t.RootName)]}
+		own := &transaction.Table{Table: t.Definition(), IsPolled: isPolled[strings.ToLower(t.RootName)], IsFilled: isFilled[t.SQLName]}
 		own.Dialect = l.trial.launcher.Stack.Database.Descriptor().Dialect
 		if i := slices.IndexFunc(constraints, func(c outboxrow.Constraints) bool { return c.SQLName == t.SQLName }); i >= 0 {
 			own.Constraints = constraints[i]
@@ -39,6 +40,18 @@ func (l *Live) Schema(ctx context.Context) (*transaction.Schema, error) {
 		all = append(all, own)
 	}
 	return transaction.NewSchema(all), nil
+}
+
+// filledTables has those to which the service has added a row so far.
+func (l *Live) filledTables(ctx context.Context) (map[string]bool, error) {
+	commits, err := l.DB.Commits(ctx)
+	isFilled := map[string]bool{}
+	for _, c := range commits {
+		for _, row := range c.Changes {
+			isFilled[row.SQLName] = isFilled[row.SQLName] || row.Adds()
+		}
+	}
+	return isFilled, err
 }
 
 // HasPolled reports whether any process has looked for rows in the table.

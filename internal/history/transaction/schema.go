@@ -16,8 +16,8 @@ import (
 type Table struct {
 	*outboxrow.Table
 	outboxrow.Constraints
-	// IsPolled means that the idle service reads it.
-	IsPolled bool
+	// IsPolled means that the idle service reads it, and IsFilled that it has added rows before the tests have ended, as for a heartbeat.
+	IsPolled, IsFilled bool
 }
 
 // Schema has the real service's tables. The tests may have built theirs in another way, or in a schema for each worker.
@@ -86,7 +86,11 @@ func (s *Schema) appendRow(rows []row, c outboxrow.Change) []row {
 	}
 	c = c.In(t.Table)
 	c.Row = slices.DeleteFunc(c.Row, func(column outboxrow.Column) bool { return t.SQLByColumn[column.Name] == "" })
-	return append(rows, row{c, t, route.RoleOfTable(c, t.IsPolled)})
+	role := route.RoleOfTable(c, t.IsPolled)
+	if role == route.PossibleOutbox && t.IsFilled {
+		role = route.OrdinaryTable
+	}
+	return append(rows, row{c, t, role})
 }
 
 // key returns the value of a primary key that has one column, or the zero value.

@@ -129,6 +129,16 @@ func TestOnlyATrialCanTellWhetherAnAuditRowIsAnEvent(t *testing.T) {
 	}
 }
 
+func TestAPolledTableIsNoOutboxIfTheServiceFillsItByItself(t *testing.T) {
+	for isFilled, want := range map[bool]int{false: 1, true: 0} {
+		table := &transaction.Table{Table: &outboxrow.Table{Name: "nodes", BareName: "nodes"}, IsPolled: true, IsFilled: isFilled}
+		found := transaction.Find([]transaction.Log{logOf("insert nodes id[integer]:1")}, nil, transaction.NewSchema([]*transaction.Table{table}))
+		if len(found.Scripts) != want {
+			t.Errorf("filled: %t, scripts: %s", isFilled, namesOf(found))
+		}
+	}
+}
+
 func TestASplitNeedsEveryCommitOfItsChange(t *testing.T) {
 	placed := event("order.placed", `{"order_id": 1}`)
 	for name, c := range map[string]struct {
