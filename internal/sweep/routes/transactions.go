@@ -113,8 +113,8 @@ func (l *lesson) storesNoEvent() bool {
 func (f *finder) isFixture(l *lesson) bool {
 	script, isScript := manifest.TransactionOf(l.request).(*transaction.Script)
 	hasOutput := func(x *lesson) bool { return x.hasWorked() && (!x.isSilent() || x.ofJobs != nil) }
-	isSilentRow := isScript && script.IsAlone() && l.isSilent() && l.ofJobs == nil
-	return isSilentRow && slices.ContainsFunc(f.lessons, hasOutput)
+	isAlone, isSilent := isScript && script.IsAlone(), l.isSilent() && l.ofJobs == nil
+	return isAlone && isSilent && slices.ContainsFunc(f.lessons, hasOutput)
 }
 
 // accountForTests says what the tests have shown beyond their routes.
