@@ -6,6 +6,7 @@ package transaction
 import (
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/route"
@@ -25,6 +26,8 @@ type Schema struct {
 	tables []*Table
 	// byName has each [outboxrow.Change.SQLName], and each bare name that only one table has.
 	byName map[string]*Table
+	// idCount ends each id that a script generates. It only grows, because a relay may take the order of such ids for that of their events.
+	idCount atomic.Int64
 }
 
 // migrationLogPattern matches the name of a table in which a tool lists the migrations that it has applied.

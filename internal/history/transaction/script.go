@@ -20,6 +20,7 @@ type Script struct {
 	isRenumbered map[int]bool
 	// generatedIDs are replaced at each commit, and uniqueTexts at each but the first of a trial.
 	generatedIDs, uniqueTexts []string
+	idCount                   *atomic.Int64
 	hasOutboxRow, isAlone     bool
 }
 
@@ -29,7 +30,9 @@ const placeholderMark = "\uf8f0"
 func placeholder(rowIndex int) string { return fmt.Sprint(placeholderMark, rowIndex, placeholderMark) }
 
 func (s *Schema) newScript(c *commit) *Script {
-	script := &Script{name: c.name, writer: writer{c.at}, fixtures: fixturesOf(c), isRenumbered: map[int]bool{}, hasOutboxRow: c.events()[0].isInOutbox(), isAlone: c.isAlone()}
+	script := &Script{
+		name: c.name, idCount: &s.idCount, writer: writer{c.at}, fixtures: fixturesOf(c), isRenumbered: map[int]bool{}, hasOutboxRow: c.events()[0].isInOutbox(), isAlone: c.isAlone(),
+	}
 	rows := lists.Keep(c.rows, func(r row) bool { return r.Kind != outboxrow.Truncate })
 	// An event that is seen to name no row may name one in an encoding.
 	_, isReadable := s.rowNamedBy(c, c)
@@ -141,16 +144,13 @@ func (s *Script) Fixtures() (begin string, statements []string) {
 	return s.writer.skipTriggers(s.rows[0].table, true), lists.Keep(statements, func(text string) bool { return text != "" })
 }
 
-// idCount ends each generated id. It only grows, because a relay may take the order of such ids for that of their events.
-var idCount atomic.Int64
-
 // Write runs the statements between BEGIN and COMMIT. The function run returns the first value of a result. Unless the prefix is
 // empty, it begins each text that must be unique.
 func (s *Script) Write(prefix string, run func(sql string) (string, error)) error {
 	const countDigits, countLimit = 6, 1_000_000
 	var renewals []string
 	for _, id := range s.generatedIDs {
-		renewals = append(renewals, id, fmt.Sprintf("%s%0*d", id[:len(id)-countDigits], countDigits, idCount.Add(1)%countLimit))
+		renewals = append(renewals, id, fmt.Sprintf("%s%0*d", id[:len(id)-countDigits], countDigits, s.idCount.Add(1)%countLimit))
 	}
 	for _, text := range s.uniqueTexts {
 		renewals = append(renewals, text, prefix+text)

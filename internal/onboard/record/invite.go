@@ -3,12 +3,9 @@ package record
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
-	"github.com/outboxtest/outboxtest/internal/spec/request/har"
 )
 
 // This file waits for the requests of the user, or of their command.
@@ -101,12 +98,4 @@ func (r *Recorder) commandFailure() string {
 		return fmt.Sprintf("%s has failed (%v)", r.options.Command[0], state)
 	}
 	return ""
-}
-
-// whyUnusable returns nil if a request may have changed something.
-func whyUnusable(exchanges []har.Exchange) error {
-	if slices.ContainsFunc(exchanges, func(x har.Exchange) bool { return x.MayWrite() && x.Status < http.StatusBadRequest }) {
-		return nil
-	}
-	return fmt.Errorf("none of the %d recorded requests is a write that worked; send one that changes something while you record", len(exchanges))
 }

@@ -3,7 +3,6 @@ package record
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -238,37 +237,6 @@ func (o *offer) watchLateWork(ctx context.Context) error {
 	o.awaitRestart(ctx)
 	o.watcher.Found.ServicesWithQueues = o.watcher.Live.Instances.ServicesWithQueues(ctx)
 	return cmp.Or(context.Cause(ctx), o.watcher.Live.Err())
-}
-
-func (o *offer) explainUnusable() error {
-	r := o.recorder
-	unusable, tests := whyUnusable(r.proxy.Exchanges()), r.tests.Load()
-	if unusable == nil || r.hasOwnServers() && len(tests.Scripts) > 0 {
-		return nil
-	}
-	exchanges := r.proxy.Exchanges()
-	o.reading.Lock()
-	defer o.reading.Unlock()
-	if len(exchanges) == 0 && o.requestCount > 0 {
-		return Error{fmt.Errorf("the service answered no request before its client gave up\n%s", o.app.LogTail())}
-	} else if len(exchanges) == 0 && tests != nil && tests.WhyUnusable() != "" {
-		return Error{errors.New(tests.WhyUnusable())}
-	} else if len(exchanges) == 0 && r.commandFailure() != "" && !r.hasUsedShared.Load() {
-		return Error{fmt.Errorf("the command has failed before it sent a request to port %d or dialed a database; correct what its output says", r.proxy.Port)}
-	} else if len(exchanges) == 0 {
-		return Error{fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port", r.proxy.Port)}
-	}
-	if i := slices.IndexFunc(exchanges, hasFailed); i >= 0 && o.firstFailure == "" { // it was repeated after a restart
-		o.firstFailure = describeExchange(exchanges[i])
-	}
-	if o.firstFailure != "" {
-		o.endSupply()
-		if advice := r.supplier.AdviceOnStub(o.watcher.Live.Instances.Attempts(), manifest.RoleApp); advice != "" {
-			unusable = errors.New("no write of the service has worked: " + advice)
-		}
-		return Error{fmt.Errorf("%w\n  The service answered %s.\n%s", unusable, o.firstFailure, o.app.LogTail())}
-	}
-	return Error{unusable}
 }
 
 // Dial implements [capture.Service].
