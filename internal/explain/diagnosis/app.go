@@ -9,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -145,10 +146,10 @@ func (o *observation) whyNotCommitted() (why, fix string) {
 	case !db.hasCommit:
 		return "the app wrote, but its transaction was not committed", commitFirst
 	case len(o.ledgers.committedRows) > 0 && o.answer != nil && o.answer.Answer.ID != "":
-		return fmt.Sprintf("it returns %s, and none has the id %s that the answer gave", plural(len(o.ledgers.committedRows), "row"), truncate(o.answer.Answer.ID)),
+		return fmt.Sprintf("it returns %s, and none has the id %s that the answer gave", lists.Count(len(o.ledgers.committedRows), "row"), truncate(o.answer.Answer.ID)),
 			"the first column must hold the value that id in app.place selects"
 	case len(o.ledgers.committedRows) > 0:
-		return fmt.Sprintf("it returns %s, and none names %s", plural(len(o.ledgers.committedRows), "row"), o.order),
+		return fmt.Sprintf("it returns %s, and none names %s", lists.Count(len(o.ledgers.committedRows), "row"), o.order),
 			fmt.Sprintf("the first column must hold the order that app.place or app.sql sent: %s, or its UUID %s, or a text that contains one of them", o.order, manifest.UUID(o.order))
 	case table != "" && len(db.writtenTables) > 0 && !slices.Contains(db.writtenTables, table):
 		return fmt.Sprintf("it reads the table %s, and the app wrote into %s", table, db.describeWrittenTables()), readOrders

@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -27,7 +28,7 @@ func (o *observation) checkEventReachedBroker() Step {
 		role := o.view.Publisher()
 		return missingEvent{o, role, o.traffic.summarizeBetween(role, faults.Postgres), o.traffic.summarizeBetween(role, faults.Broker)}.explain()
 	}
-	text := "the log holds " + plural(n, "message")
+	text := "the log holds " + lists.Count(n, "message")
 	if len(o.facts.StoredMessages) > 0 {
 		text += " on " + strings.Join(subjectsOf(o.facts.StoredMessages), ", ")
 	}
@@ -109,7 +110,7 @@ func (e missingEvent) explain() Step {
 	fix := e.adviceForUnreadEvent()
 	// A mail client that requires STARTTLS does not send that command, unless the server's greeting offers it.
 	if greetings := e.brokerTraffic.countByKind[label.KindConnect]; brokers.Of(o.manifest.Broker.Kind).TakesMail && greetings > 0 && len(e.brokerTraffic.errors) == 0 {
-		step := e.wrongStep(relay+" greeted "+o.noun.The()+" "+plural(greetings, "time")+" and sent no mail", o.unlessTLSIsOffered("if the client requires STARTTLS, %s; otherwise ")+fix)
+		step := e.wrongStep(relay+" greeted "+o.noun.The()+" "+lists.Count(greetings, "time")+" and sent no mail", o.unlessTLSIsOffered("if the client requires STARTTLS, %s; otherwise ")+fix)
 		if greetings >= minFailuresToGiveUp && e.keepsFindingRows() {
 			return step.markCertainIf(true)
 		}

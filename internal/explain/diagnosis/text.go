@@ -74,13 +74,6 @@ func appendUnique(list []string, text string) []string {
 	return append(list, text)
 }
 
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 func truncate(text string) string {
 	text = strings.ToValidUTF8(text, "?")
 	if len(text) <= maxTextBytes {

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // checkEventIsReadable checks that an event names the committed order and has an id.
@@ -14,11 +16,11 @@ func (o *observation) checkEventIsReadable() Step {
 		return o.facts.failedStepIfTrialEnded(what, fix, messageEvidence(o.facts.StoredMessages)...).markCertainIf(o.allEventsPublished())
 	}
 	if len(log) == 0 && rules.When == "" && rules.ExcludesMessages() {
-		return wrongStep(fmt.Sprintf("by the registry's header, none of the log's %s is a %s", plural(o.ledgers.ignoredMessageCount, "message"), rules.Format.Message),
+		return wrongStep(fmt.Sprintf("by the registry's header, none of the log's %s is a %s", lists.Count(o.ledgers.ignoredMessageCount, "message"), rules.Format.Message),
 			"correct event.format.message, or let the .proto file declare its messages in the same order as the registered schema")
 	}
 	if len(log) == 0 {
-		return wrongStep(fmt.Sprintf("the when rule, %s, excludes all %s of the log", rules.When, plural(o.ledgers.ignoredMessageCount, "message")),
+		return wrongStep(fmt.Sprintf("the when rule, %s, excludes all %s of the log", rules.When, lists.Count(o.ledgers.ignoredMessageCount, "message")),
 			"correct event.when: a message counts as an event only if the condition holds")
 	}
 	whyUnreadable := ""

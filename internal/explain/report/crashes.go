@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -45,7 +46,7 @@ func (c Crashes) Notes() (notes []properties.Note) {
 		case n.Exits == n.Breaks && n.Exits > 1:
 			notes = append(notes, properties.Note{Text: fmt.Sprintf("%s crashes whenever its %s connection breaks: it exited after all %d breaks.", n.Instance, n.Server, n.Breaks)})
 		case n.Exits > 0:
-			notes = append(notes, properties.Note{Text: fmt.Sprintf("%s exited after %d of %s of its %s connection.", n.Instance, n.Exits, countWithNoun(n.Breaks, "break"), n.Server)})
+			notes = append(notes, properties.Note{Text: fmt.Sprintf("%s exited after %d of %s of its %s connection.", n.Instance, n.Exits, lists.Count(n.Breaks, "break"), n.Server)})
 		}
 	}
 	return notes

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/shellwords"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -124,7 +125,7 @@ func WriteDemoRow(w io.Writer, r Result, color bool) error {
 		reasons := UnknownReasons(r)
 		below = append(below, reasons[:min(len(reasons), maxUnknownReasonsPerDemoTarget)]...)
 		if more := len(reasons) - maxUnknownReasonsPerDemoTarget; more > 0 {
-			below = append(below, fmt.Sprintf("%s more: outboxtest run %s lists them", countWithNoun(more, "reason"), shellwords.Join(r.Target)))
+			below = append(below, fmt.Sprintf("%s more: outboxtest run %s lists them", lists.Count(more, "reason"), shellwords.Join(r.Target)))
 		}
 	}
 	for _, line := range below {
@@ -175,6 +176,6 @@ func WriteDemoSummary(w io.Writer, d Demo, color bool) error {
 			line += fmt.Sprintf(", %d %s", n, strings.ToLower(string(o)))
 		}
 	}
-	_, err := fmt.Fprintf(w, "\n%s (%s in %.1f s)\n", ColorByVerdict(d.Verdict, line, color), countWithNoun(trials, "trial"), d.Seconds)
+	_, err := fmt.Fprintf(w, "\n%s (%s in %.1f s)\n", ColorByVerdict(d.Verdict, line, color), lists.Count(trials, "trial"), d.Seconds)
 	return err
 }

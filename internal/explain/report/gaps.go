@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // gap is a part of the plan that a run did not do: some of its cells, or some of its fault-free runs.
@@ -43,7 +45,7 @@ func (r Result) gapLines(reason string) (lines []string) {
 // also estimates how long those cells would take.
 func untriedCellsLine(r Result, n LeftOut) string {
 	if len(r.Incidents) > 0 { // their trials differ too much for an estimate
-		return fmt.Sprintf("not tried: %s: %s", countWithNoun(n.Cells, "variant"), n.Reason)
+		return fmt.Sprintf("not tried: %s: %s", lists.Count(n.Cells, "variant"), n.Reason)
 	}
 	line := fmt.Sprintf("not tried: %s: %s", n, n.Reason)
 	if n.Reason != ReasonBudget || r.Trials == 0 {
@@ -61,7 +63,7 @@ func unrecordedRunsLine(r Result) string {
 	if r.Shards > 1 {
 		label += " by every shard"
 	}
-	line := fmt.Sprintf("%s: %s (%s)", label, countWithNoun(len(r.RunsNotRecorded), "fault-free run"), strings.Join(r.RunsNotRecorded, ", "))
+	line := fmt.Sprintf("%s: %s (%s)", label, lists.Count(len(r.RunsNotRecorded), "fault-free run"), strings.Join(r.RunsNotRecorded, ", "))
 	return replaceControlChars(appendReason(line, r.WhyNotRecorded)) + "; the total may therefore lack cells"
 }
 

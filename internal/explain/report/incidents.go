@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/explain/story"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -214,9 +215,9 @@ func (v Variant) statusText() string {
 // facts returns the sentences that say what the variant's trial has shown besides its verdict.
 func (v Variant) facts() (sentences []string) {
 	if o := v.Orders; o != nil {
-		sentences = append(sentences, fmt.Sprintf("The app answered %d of %s with ok during the outage, which lasted %.0f s in real time.", o.Taken, countWithNoun(o.Sent, "order"), o.Seconds))
+		sentences = append(sentences, fmt.Sprintf("The app answered %d of %s with ok during the outage, which lasted %.0f s in real time.", o.Taken, lists.Count(o.Sent, "order"), o.Seconds))
 		if o.Unknown > 0 {
-			sentences = append(sentences, fmt.Sprintf("For %s the caller got no definite answer in time, which is not a refusal.", countWithNoun(o.Unknown, "order")))
+			sentences = append(sentences, fmt.Sprintf("For %s the caller got no definite answer in time, which is not a refusal.", lists.Count(o.Unknown, "order")))
 		}
 	}
 	if v.CatchUp != nil {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -218,7 +219,7 @@ func junitCasesForCoverage(r Result) []junitCase {
 		tried.Skipped, tried.Error = nil, newJUnitMessage("unknown", missing...)
 	}
 	if len(r.Unreached) > 0 {
-		lines := []string{countWithNoun(len(r.Unreached), "fault") + " did not fire"}
+		lines := []string{lists.Count(len(r.Unreached), "fault") + " did not fire"}
 		for _, u := range r.Unreached {
 			lines = append(lines, u.reportLine())
 		}

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // Status says whether a cell was tried, and with what result.
@@ -131,12 +133,12 @@ type LeftOut struct {
 }
 
 func (l LeftOut) String() string {
-	text := countWithNoun(l.Cells, "cell")
+	text := lists.Count(l.Cells, "cell")
 	switch {
 	case l.Recovery == l.Cells:
 		return text + " of second faults"
 	case l.Recovery > 0:
-		return fmt.Sprintf("%s, and %d of second faults", countWithNoun(l.Cells-l.Recovery, "cell"), l.Recovery)
+		return fmt.Sprintf("%s, and %d of second faults", lists.Count(l.Cells-l.Recovery, "cell"), l.Recovery)
 	}
 	return text
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // Operation is one of the target's operations, and what the run did with it.
@@ -44,7 +45,7 @@ func (r Result) DescribeOperations() string {
 	if len(tested) == 0 {
 		return ""
 	}
-	text := "Tested " + countWithNoun(len(tested), "operation") + ": " + strings.Join(tested, ", ") + "."
+	text := "Tested " + lists.Count(len(tested), "operation") + ": " + strings.Join(tested, ", ") + "."
 	if len(untested) > 0 {
 		text += " Not tested: " + strings.Join(untested, ", ") + "."
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -37,15 +38,15 @@ func PartialOKLine(r Result) string {
 	if EndedByBudget(r) {
 		var untried []string
 		if n := cellsWithReason(r.NotTried, ReasonBudget); n.Cells > 0 && len(r.Incidents) > 0 {
-			untried = append(untried, countWithNoun(n.Cells, "variant"))
+			untried = append(untried, lists.Count(n.Cells, "variant"))
 		} else if n.Cells > 0 {
 			untried = append(untried, n.String())
 		}
 		if n := cellsWithReason(r.NotTried, ReasonBacklog).Cells; n > 0 {
-			untried = append(untried, "the whole backlog of "+countWithNoun(n, "variant"))
+			untried = append(untried, "the whole backlog of "+lists.Count(n, "variant"))
 		}
 		if n := len(r.RunsNotRecorded); n > 0 {
-			untried = append(untried, countWithNoun(n, "fault-free run"))
+			untried = append(untried, lists.Count(n, "fault-free run"))
 		}
 		return "counts as a pass, by --partial-ok: the only gap is what the budget left untried: " + strings.Join(untried, "; also ")
 	}

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // shownPath is the path as the text and the page show it.
@@ -36,14 +37,14 @@ func (r Result) showPath() (p shownPath) {
 			total += n
 		}
 		if left -= total; total > 0 {
-			shown.Count, shown.Kinds = countWithNoun(total, "fault"), describeFaultKinds(h.Faults)
+			shown.Count, shown.Kinds = lists.Count(total, "fault"), describeFaultKinds(h.Faults)
 		} else if hasCounts {
 			shown.Count = "no fault"
 		}
 		p.Hops = append(p.Hops, shown)
 	}
 	if hasCounts && left > 0 {
-		p.Elsewhere = countWithNoun(left, "fault")
+		p.Elsewhere = lists.Count(left, "fault")
 	}
 	return p
 }

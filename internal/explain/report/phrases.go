@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/shellwords"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -32,7 +33,7 @@ func firstLine(r Result, target, verdict string) string {
 
 // coverageText formats the number of cells, the number of trials and the duration of a run.
 func coverageText(r Result) string {
-	return fmt.Sprintf("%s, %s in %.1f s", exercisedCellsText(r), countWithNoun(r.Trials, "trial"), r.Seconds)
+	return fmt.Sprintf("%s, %s in %.1f s", exercisedCellsText(r), lists.Count(r.Trials, "trial"), r.Seconds)
 }
 
 // exercisedCellsText says how many of the planned cells were exercised. Cells that are not applicable or belong to another
@@ -59,20 +60,13 @@ func exercisedCellsText(r Result) string {
 		scope += ", all at points with " + shellwords.Join(r.Only)
 	}
 	if len(r.Incidents) > 0 {
-		return fmt.Sprintf("%d of %s judged%s", r.Points.Exercised, countWithNoun(planned, "variant"), scope)
+		return fmt.Sprintf("%d of %s judged%s", r.Points.Exercised, lists.Count(planned, "variant"), scope)
 	}
 	offPath := offPathCells(r)
 	if planned -= offPath.Total - offPath.NotApplicable; planned == 0 {
 		return "no cells swept" + scope
 	}
-	return fmt.Sprintf("%d of %s exercised%s", r.Points.Exercised-offPath.Exercised, countWithNoun(planned, "cell"), scope)
-}
-
-func countWithNoun(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
+	return fmt.Sprintf("%d of %s exercised%s", r.Points.Exercised-offPath.Exercised, lists.Count(planned, "cell"), scope)
 }
 
 // ViolationDetails returns the lines that are printed below a violation's summary, indented by two columns. The
@@ -147,13 +141,13 @@ func faultText(v Violation) string {
 		text += " at " + v.Point
 	}
 	if v.Others > 0 {
-		text += fmt.Sprintf("; the scenario also has %s for other orders", countWithNoun(v.Others, "fault"))
+		text += fmt.Sprintf("; the scenario also has %s for other orders", lists.Count(v.Others, "fault"))
 	}
 	return text
 }
 
 func replayCountsText(v Violation) string {
-	text := fmt.Sprintf("reproduced in %d of %s", v.Reproduced.Failed, countWithNoun(v.Reproduced.Runs, "replay"))
+	text := fmt.Sprintf("reproduced in %d of %s", v.Reproduced.Failed, lists.Count(v.Reproduced.Runs, "replay"))
 	if v.Reproduced.Runs == 0 {
 		text = "not replayed yet"
 	} else if v.SharesProof && v.Reproduced.Runs == 1 {
@@ -176,15 +170,15 @@ func describeShrinking(v Violation) (texts []string) {
 		if !h.Found {
 			text = "the violation depends on timing, and no holds were found that reproduce it every time"
 		}
-		texts = append(texts, fmt.Sprintf("%s (tried %s)", text, countWithNoun(h.Tried, "scenario")))
+		texts = append(texts, fmt.Sprintf("%s (tried %s)", text, lists.Count(h.Tried, "scenario")))
 	}
 	if s := v.Shrunk; s != nil {
-		text := fmt.Sprintf("shrunk from %s to %s (tried %s)", s.From, s.To, countWithNoun(s.Calls, "scenario"))
+		text := fmt.Sprintf("shrunk from %s to %s (tried %s)", s.From, s.To, lists.Count(s.Calls, "scenario"))
 		switch {
 		case s.To.Faults > s.From.Faults:
-			text = fmt.Sprintf("with the holds that keep the timing, the scenario went from %s to %s (tried %s)", s.From, s.To, countWithNoun(s.Calls, "scenario"))
+			text = fmt.Sprintf("with the holds that keep the timing, the scenario went from %s to %s (tried %s)", s.From, s.To, lists.Count(s.Calls, "scenario"))
 		case s.From == s.To:
-			text = fmt.Sprintf("no scenario with fewer orders or faults was found (tried %s)", countWithNoun(s.Calls, "scenario"))
+			text = fmt.Sprintf("no scenario with fewer orders or faults was found (tried %s)", lists.Count(s.Calls, "scenario"))
 		}
 		if !s.Complete {
 			text += "; the search was incomplete, so a smaller one may fail as well"

@@ -1,6 +1,10 @@
 package report
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
+)
 
 // QuickLine says in one sentence what a quick run left to the whole sweep. It returns "" for any other run.
 func QuickLine(r Result) string {
@@ -11,7 +15,7 @@ func QuickLine(r Result) string {
 	case r.Quick.CellsLeft <= 0: // the run ended before it had a plan
 		return "This quick run left " + kinds + " to the whole sweep."
 	}
-	return "This quick run left at least " + countWithNoun(r.Quick.CellsLeft, "cell") + " to the whole sweep, among them " + kinds + "."
+	return "This quick run left at least " + lists.Count(r.Quick.CellsLeft, "cell") + " to the whole sweep, among them " + kinds + "."
 }
 
 // commandName returns the name of the program for a title, with the command incidents or the flag --quick.

@@ -298,7 +298,7 @@ type Size struct {
 }
 
 func (s Size) String() string {
-	return countWithNoun(s.Orders, "order") + " and " + countWithNoun(s.Faults, "fault")
+	return lists.Count(s.Orders, "order") + " and " + lists.Count(s.Faults, "fault")
 }
 
 // Holds describes the search for `hold` faults (delays) that make a flaky violation fail every time. Tried is the

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -42,9 +43,9 @@ func (r Result) showRoutes() (list []shownRoute) {
 		case r.Verdict == properties.Pass:
 			verdict = "pass"
 		}
-		count := countWithNoun(route.Cells, "fault")
+		count := lists.Count(route.Cells, "fault")
 		if route.Races > 0 {
-			count += ", " + countWithNoun(route.Races, "race")
+			count += ", " + lists.Count(route.Races, "race")
 		}
 		if len(route.Owes) == 0 {
 			route.Owes = route.Once
@@ -110,7 +111,7 @@ func (r Result) describeRouteCount() string {
 		return ""
 	}
 	judged := slices.DeleteFunc(r.showRoutes(), func(s shownRoute) bool { return !s.isJudged })
-	count := fmt.Sprintf("%d of %s", len(judged), countWithNoun(len(r.Routes), "route"))
+	count := fmt.Sprintf("%d of %s", len(judged), lists.Count(len(r.Routes), "route"))
 	return ", with " + count + " judged" // "1 bug in 11 of 12 routes" would accuse them all
 }
 

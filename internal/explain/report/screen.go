@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -46,22 +47,22 @@ func (r Result) describeBugCounts() string {
 	}
 	for s, noun := range []string{failsRun: "bug", knownFailure: "known bug", onlyWarns: "warning"} {
 		if n := counts[severity(s)]; n > 0 {
-			parts = append(parts, countWithNoun(n, noun))
+			parts = append(parts, lists.Count(n, noun))
 		}
 	}
 	return verb + strings.Join(parts, " and ") + r.describeRouteCount()
 }
 
 func (r Result) describeEffort() string {
-	text := countWithNoun(r.Points.Exercised, "fault")
+	text := lists.Count(r.Points.Exercised, "fault")
 	if len(r.Incidents) > 0 {
-		text = countWithNoun(r.Points.Exercised, "incident variant")
+		text = lists.Count(r.Points.Exercised, "incident variant")
 	}
 	if x := r.Explored; x != nil {
 		if text += " and "; r.Points.Exercised == 0 {
 			text = ""
 		}
-		text += countWithNoun(x.Trials, "random scenario")
+		text += lists.Count(x.Trials, "random scenario")
 	}
 	text += fmt.Sprintf(" tried in %.0f s", r.Seconds)
 	if r.Explored != nil && r.Seed != 0 {

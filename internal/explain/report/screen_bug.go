@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/shellwords"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -137,15 +138,15 @@ func (b Bug) otherCauses() (names []string) {
 func (b Bug) remarks(furtherFaults int) string {
 	var sentences []string
 	if furtherFaults > 0 && !b.Property.Warning {
-		sentences = append(sentences, countWithNoun(furtherFaults, "more fault")+" showed the same.")
+		sentences = append(sentences, lists.Count(furtherFaults, "more fault")+" showed the same.")
 	}
 	if names := b.otherCauses(); len(names) > 0 {
 		sentences = append(sentences, "It also showed as "+strings.Join(names, " and ")+".")
 	}
 	if n := b.Reproduced; n.Failed == 0 && n.Runs > 0 {
-		sentences = append(sentences, "It did not show again in "+countWithNoun(n.Runs, "replay")+".")
+		sentences = append(sentences, "It did not show again in "+lists.Count(n.Runs, "replay")+".")
 	} else if n.Failed < n.Runs {
-		sentences = append(sentences, fmt.Sprintf("It showed in only %d of %s.", n.Failed, countWithNoun(n.Runs, "replay")))
+		sentences = append(sentences, fmt.Sprintf("It showed in only %d of %s.", n.Failed, lists.Count(n.Runs, "replay")))
 	}
 	if b.Unkept != "" {
 		sentences = append(sentences, "Not saved: "+b.Unkept)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/shellwords"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -140,12 +141,12 @@ func (r Result) untestedIncidents() (parts []string) {
 			if v.Status == VariantNotApplicable || v.Status == VariantUnknown {
 				unjudged++
 			} else if v.SmallerBacklog > 0 {
-				parts = append(parts, "more than "+countWithNoun(v.SmallerBacklog, "order")+" in "+v.Name+", because the target would need too long for them")
+				parts = append(parts, "more than "+lists.Count(v.SmallerBacklog, "order")+" in "+v.Name+", because the target would need too long for them")
 			}
 		}
 	}
 	if unjudged > 0 {
-		parts = append(parts, countWithNoun(unjudged, "variant")+" that did not apply or had no verdict")
+		parts = append(parts, lists.Count(unjudged, "variant")+" that did not apply or had no verdict")
 	}
 	return parts
 }

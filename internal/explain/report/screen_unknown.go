@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -40,7 +41,7 @@ func (r Result) mainUnknownReasons() []string {
 	if n := len(r.Unreached); n == 1 {
 		reasons = append(reasons, "a fault did not fire: "+r.Unreached[0].reportLine())
 	} else if n > 1 {
-		reasons = append(reasons, countWithNoun(n, "fault")+" did not fire, such as "+r.Unreached[0].reportLine())
+		reasons = append(reasons, lists.Count(n, "fault")+" did not fire, such as "+r.Unreached[0].reportLine())
 	}
 	for _, g := range r.gaps() {
 		if r.skipReasonMakesResultIncomplete(g.reason) {

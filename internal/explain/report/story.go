@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // violationExplanationLines formats the explanation of a violation: its sentences, its cause, the replay command and the sequence
@@ -82,7 +83,7 @@ func WithoutWireLog(r Result) Result {
 func evidenceWithoutProxyLog(evidence []string) []string {
 	facts := slices.DeleteFunc(slices.Clone(evidence), func(line string) bool { return !strings.HasPrefix(line, "ledgers: ") })
 	if n := len(evidence) - len(facts); n > 0 {
-		facts = append(facts, fmt.Sprintf("and %s of the wire log: --evidence full shows them", countWithNoun(n, "line")))
+		facts = append(facts, fmt.Sprintf("and %s of the wire log: --evidence full shows them", lists.Count(n, "line")))
 	}
 	return facts
 }

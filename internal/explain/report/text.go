@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -118,7 +119,7 @@ func writeUnreplayedFaults(b *bytes.Buffer, more []More) {
 	if len(more) == 0 {
 		return
 	}
-	writeParagraph(b, "  ", fmt.Sprintf("the property also failed with %s (not replayed):", countWithNoun(len(more), "other fault")))
+	writeParagraph(b, "  ", fmt.Sprintf("the property also failed with %s (not replayed):", lists.Count(len(more), "other fault")))
 	for i, m := range more {
 		if i == maxListedUnreplayedFaults {
 			writeLines(b, Wrap("    ", fmt.Sprintf("and %d more: --json has them all", len(more)-i)))
@@ -140,7 +141,7 @@ func varyingEventsLines(r Result) []string {
 // furtherTrialLines counts the random scenarios, and the cells of [furtherCellLines].
 func furtherTrialLines(r Result) (lines []string) {
 	if x := r.Explored; x != nil {
-		text := fmt.Sprintf("explored %s: %d of %s fired", countWithNoun(x.Trials, "random scenario"), x.Struck, countWithNoun(x.Faults, "fault"))
+		text := fmt.Sprintf("explored %s: %d of %s fired", lists.Count(x.Trials, "random scenario"), x.Struck, lists.Count(x.Faults, "fault"))
 		if x.Partly > 0 {
 			text += fmt.Sprintf("; in %d of the scenarios a fault did not fire", x.Partly)
 		}
@@ -161,7 +162,7 @@ func furtherCellLines(r Result) (lines []string) {
 }
 
 func furtherCellsText(p Points) string {
-	text := fmt.Sprintf("%d of %s exercised", p.Exercised, countWithNoun(p.Total-p.NotApplicable, "cell"))
+	text := fmt.Sprintf("%d of %s exercised", p.Exercised, lists.Count(p.Total-p.NotApplicable, "cell"))
 	if p.NotApplicable > 0 {
 		text += fmt.Sprintf(", %d left out", p.NotApplicable)
 	}
@@ -193,9 +194,9 @@ func environmentText(r Result) string {
 		}
 	}
 	if e.OS != "" {
-		parts = append(parts, fmt.Sprintf("%s with %s", e.OS, countWithNoun(e.CPUs, "processor")))
+		parts = append(parts, fmt.Sprintf("%s with %s", e.OS, lists.Count(e.CPUs, "processor")))
 	}
-	return strings.Join(append(parts, countWithNoun(e.Jobs, "job")), ", ")
+	return strings.Join(append(parts, lists.Count(e.Jobs, "job")), ", ")
 }
 
 // ServicesLine says what the tests do not show about the named side services. It is empty if there are none.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -38,7 +39,7 @@ func (r Result) verdictDetails() (d VerdictDetails) {
 		}
 	}
 	if len(warnings) > 0 {
-		remarks = append(remarks, countWithNoun(len(warnings), "warning")+": "+strings.Join(slices.Compact(warnings), ", "))
+		remarks = append(remarks, lists.Count(len(warnings), "warning")+": "+strings.Join(slices.Compact(warnings), ", "))
 	}
 	if len(remarks) > 0 {
 		d.Remarks = ", with " + strings.Join(remarks, " and ")

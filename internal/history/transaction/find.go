@@ -70,6 +70,8 @@ type commit struct {
 	// words, fields and emptyCount are the results of [route.ShapeOf] for its events.
 	words, fields string
 	emptyCount    int
+	// eventsWithMentions is nil until [Schema.rowNamedBy] needs it.
+	eventsWithMentions []event
 }
 
 // Find reads the logs of all the tests' databases.
@@ -87,9 +89,13 @@ func Find(logs []Log, sent []Sent, s *Schema) (found Findings) {
 	}
 	names, byName := groupByName(own)
 	samples := lists.Map(names, func(name string) *commit { return bestOf(byName[name], countByKind) })
+	isAboutRow := map[*commit]bool{}
+	for _, c := range samples {
+		isAboutRow[c] = !c.isAlone() || s.namesRowNearby(c)
+	}
 	var variants []*commit
 	for _, c := range samples {
-		if s.isFixture(c, samples) {
+		if c.isFixture(samples, isAboutRow) {
 			found.Fixtures = append(found.Fixtures, c.name)
 			continue
 		}
@@ -226,13 +232,12 @@ func bestOf(alike []*commit, countByKind map[string]int) *commit {
 }
 
 // isFixture compares the sample of an event with those of the other events in its outbox. One of them is never a fixture.
-func (s *Schema) isFixture(c *commit, samples []*commit) bool {
+func (c *commit) isFixture(samples []*commit, isAboutRow map[*commit]bool) bool {
 	others := lists.Keep(samples, func(other *commit) bool { return other.events()[0].table.Name == c.events()[0].table.Name })
 	if slices.ContainsFunc(others, func(other *commit) bool { return other.wear < c.wear }) {
 		return true
 	}
-	isAboutRow := func(x *commit) bool { return x.wear == c.wear && (!x.isAlone() || s.namesRowNearby(x)) }
-	return !isAboutRow(c) && slices.ContainsFunc(others, isAboutRow)
+	return !isAboutRow[c] && slices.ContainsFunc(others, func(other *commit) bool { return other.wear == c.wear && isAboutRow[other] })
 }
 
 // namesRowNearby looks as far as the fixtures of one test may reach.
@@ -248,8 +253,11 @@ func (s *Schema) namesRowNearby(c *commit) bool {
 }
 
 func (s *Schema) rowNamedBy(c, other *commit) (_ row, isNamed bool) {
+	if c.eventsWithMentions == nil {
+		c.eventsWithMentions = lists.Map(c.events(), eventOf)
+	}
 	for _, r := range other.rows {
-		if !r.isInOutbox() && slices.ContainsFunc(c.events(), func(event row) bool { return s.names(event, r) }) {
+		if !r.isInOutbox() && slices.ContainsFunc(c.eventsWithMentions, func(e event) bool { return s.names(e, r) }) {
 			return r, true
 		}
 	}

@@ -108,12 +108,20 @@ func isGenerated(value string) bool {
 	return generatedID.MatchString(value) && strings.ContainsAny(value, "0123456789")
 }
 
+// event is a row or a message that may name other rows.
+type event struct {
+	row
+	mentions []mention
+}
+
+func eventOf(r row) event { return event{r, mentionsIn(r)} }
+
 // names reports whether the event surely has the key of the row.
-func (s *Schema) names(event, r row) bool {
+func (s *Schema) names(e event, r row) bool {
 	if key := r.key().Value; isGenerated(key) {
-		return strings.Contains(event.Text, key)
+		return strings.Contains(e.Text, key)
 	}
-	return slices.ContainsFunc(mentionsIn(event), func(m mention) bool { return s.fitOf(m, event, r) == isRow })
+	return slices.ContainsFunc(e.mentions, func(m mention) bool { return s.fitOf(m, e.row, r) == isRow })
 }
 
 // isBinary is true of a row whose values cannot be searched or changed as text.

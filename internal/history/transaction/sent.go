@@ -44,7 +44,7 @@ func (s *Schema) addMessages(found *Findings, sent []Sent, commits []*commit) {
 // openTableNamedBy looks at the next commit of each open insert. One with a change of an outbox may be that of a relay.
 func (s *Schema) openTableNamedBy(m Sent, eventType string, commits []*commit) string {
 	text := eventType + " " + string(m.Body)
-	asRow := row{Change: outboxrow.Change{Text: text, Row: outboxrow.Row{{Value: text}}}, table: &Table{Table: &outboxrow.Table{}}}
+	asEvent := eventOf(row{Change: outboxrow.Change{Text: text, Row: outboxrow.Row{{Value: text}}}, table: &Table{Table: &outboxrow.Table{}}})
 	next, _ := slices.BinarySearchFunc(commits, m.At, func(c *commit, at time.Time) int { return c.at.Compare(at) })
 	for _, table := range m.OpenInserts {
 		isInsert := func(r row) bool {
@@ -55,7 +55,7 @@ func (s *Schema) openTableNamedBy(m Sent, eventType string, commits []*commit) s
 			continue
 		}
 		for _, r := range lists.Keep(commits[next+i].rows, isInsert) {
-			if s.names(asRow, r) {
+			if s.names(asEvent, r) {
 				return r.Table
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // This file waits for the requests of the user, or of their command.
@@ -81,7 +82,7 @@ func (r *Recorder) awaitCommand(ctx context.Context, command *proc.Process) {
 		case <-time.After(pause):
 		}
 		r.tell("record", "%s is still running after %v, with %s so far. init goes on only when it ends, so turn off any watch mode.",
-			r.options.Command[0], time.Since(begin).Round(time.Second), countOf(len(r.proxy.Exchanges()), "request"))
+			r.options.Command[0], time.Since(begin).Round(time.Second), lists.Count(len(r.proxy.Exchanges()), "request"))
 	}
 }
 

@@ -189,7 +189,7 @@ func (o *offer) open(ctx context.Context) error {
 		o.watcher.FinishDotenvReaders()
 	}
 	o.beginPass()
-	if r.offerCount > 0 && r.hasUsedShared.Load() {
+	if r.offerCount > 0 && r.sharing() == hasDialedShared {
 		r.last.lostByRestart = "what the command has stored by itself was lost when the service restarted"
 	}
 	for _, x := range r.proxy.Attach(ctx, o, o.player.Watch) {

@@ -2,13 +2,13 @@ package record
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"sync"
 	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/sweep/routes"
 	"github.com/outboxtest/outboxtest/internal/trial/testservers"
 )
@@ -16,12 +16,28 @@ import (
 // This file finds out whether the command runs the service's code itself. It gets servers of its own unless it sends a request first.
 // If it has only filled them for its requests, it runs again with those of the service.
 
+// sharing says what the command has of the service's servers. It never goes back.
+type sharing int32
+
+const (
+	sharesNothing sharing = iota
+	needsShared
+	hasDialedShared
+)
+
 // commandState outlives a start of the service.
 type commandState struct {
-	// sharesServers is true once the command is known to need the service's. hasUsedShared means that it has dialed one of those.
-	sharesServers, hasUsedShared atomic.Bool
+	shared atomic.Int32
 	// tests is nil unless the command has ended on servers of its own.
 	tests atomic.Pointer[routes.Tests]
+}
+
+func (s *commandState) sharing() sharing { return sharing(s.shared.Load()) }
+
+func (s *commandState) sharesServers() bool { return s.sharing() != sharesNothing }
+
+func (s *commandState) shareServers() {
+	s.shared.CompareAndSwap(int32(sharesNothing), int32(needsShared))
 }
 
 // commandServers are those of one start.
@@ -35,10 +51,10 @@ type commandServers struct {
 // DialLike implements [capture.Service].
 func (o *offer) DialLike(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
 	state := &o.recorder.commandState
-	if !state.sharesServers.Load() {
+	if !state.sharesServers() {
 		return o.servers.Dial(ctx, a)
 	}
-	state.hasUsedShared.Store(true)
+	state.shared.Store(int32(hasDialedShared))
 	return o.servers.DialShared(ctx, a, o.watcher.Live.Instances)
 }
 
@@ -47,12 +63,14 @@ func (o *offer) admitsRequest(ctx context.Context) bool {
 	r := o.recorder
 	o.servers.firstRequest.Do(func() {
 		if !o.servers.IsUsed() {
-			r.sharesServers.CompareAndSwap(false, r.tests.Load() == nil)
+			if r.tests.Load() == nil {
+				r.shareServers()
+			}
 			return
 		}
 		o.withDatabase(ctx, func() {
 			tests, err := routes.ReadTests(context.WithoutCancel(ctx), r.last.observed, o.servers.Servers)
-			if err == nil && len(tests.Scripts) == 0 && !r.sharesServers.Load() {
+			if err == nil && len(tests.Scripts) == 0 && !r.sharesServers() {
 				o.servers.wasStoppedAtRequest.Store(true)
 				r.killCommand()
 			}
@@ -64,7 +82,7 @@ func (o *offer) admitsRequest(ctx context.Context) bool {
 // readTests follows the end of the command. It reports whether the command has been started again.
 func (o *offer) readTests(ctx context.Context) (isRepeated bool, err error) {
 	r := o.recorder
-	if !o.servers.IsUsed() || r.sharesServers.Load() {
+	if !o.servers.IsUsed() || r.sharesServers() {
 		return false, nil
 	}
 	o.reading.Lock()
@@ -80,27 +98,20 @@ func (o *offer) readTests(ctx context.Context) (isRepeated bool, err error) {
 	case o.servers.wasStoppedAtRequest.Swap(false):
 		return true, o.repeatWithSharedServers(ctx, "The command has prepared a database or a broker for its requests")
 	case hasFailed && hasRequests:
-		r.sharesServers.Store(true)
+		r.shareServers()
 		r.wasDisturbed.Store(true)
 	case hasFailed && len(tests.Scripts) == 0:
 		return true, o.repeatWithSharedServers(ctx, "The command has failed on servers of its own")
 	case len(tests.Scripts) > 0:
-		r.tell("tests", "They have committed %s on servers of their own. The service gets one for each event.", countOf(tests.CommitCount, "transaction"))
+		r.tell("tests", "They have committed %s on servers of their own. The service gets one for each event.", lists.Count(tests.CommitCount, "transaction"))
 	}
 	return false, o.servers.Close(context.WithoutCancel(ctx))
-}
-
-func countOf(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprint(n, " ", noun, "s")
 }
 
 func (o *offer) repeatWithSharedServers(ctx context.Context, why string) error {
 	r := o.recorder
 	r.tell(service.LabelRetry, "%s, so it runs once more with those of the service.", why)
-	r.sharesServers.Store(true)
+	r.shareServers()
 	r.forgetCommand()
 	if err := o.servers.Close(context.WithoutCancel(ctx)); err != nil {
 		return err
@@ -111,7 +122,7 @@ func (o *offer) repeatWithSharedServers(ctx context.Context, why string) error {
 // closeServers lets a command that still needs them begin anew at the next start.
 func (o *offer) closeServers(ctx context.Context) {
 	r := o.recorder
-	if o.servers.IsUsed() && r.tests.Load() == nil && !r.sharesServers.Load() {
+	if o.servers.IsUsed() && r.tests.Load() == nil && !r.sharesServers() {
 		r.killCommand()
 		r.proxy.Forget()
 		r.forgetCommand()
@@ -120,4 +131,4 @@ func (o *offer) closeServers(ctx context.Context) {
 }
 
 // hasOwnServers reports whether the manifest needs the key requests.servers.
-func (s *commandState) hasOwnServers() bool { return s.tests.Load() != nil && !s.sharesServers.Load() }
+func (s *commandState) hasOwnServers() bool { return s.tests.Load() != nil && !s.sharesServers() }

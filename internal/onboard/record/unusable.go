@@ -53,7 +53,7 @@ func (o *offer) whyEmpty(tests *routes.Tests) error {
 		return fmt.Errorf("the service answered no request before its client gave up\n%s", o.app.LogTail())
 	case tests != nil && tests.WhyUnusable() != "":
 		return errors.New(tests.WhyUnusable())
-	case r.commandFailure() != "" && !r.hasUsedShared.Load():
+	case r.commandFailure() != "" && r.sharing() != hasDialedShared:
 		return fmt.Errorf("the command has failed, and no request was recorded at port %d; correct what its output says, or give the port of its requests with --record-port", r.proxy.Port)
 	}
 	return fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port", o.recorder.proxy.Port)

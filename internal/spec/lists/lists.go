@@ -1,4 +1,4 @@
-// Package lists has the operations on slices that several layers need, and that the standard library lacks.
+// Package lists has the operations on slices that several layers need and the standard library lacks, and puts lists into words.
 package lists
 
 import "slices"

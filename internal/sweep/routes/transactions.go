@@ -16,6 +16,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/testservers"
 )
 
+const maxNamedTypes = 8
+
 // Tests is what a command has done on servers of its own.
 type Tests struct {
 	transaction.Findings
@@ -54,7 +56,7 @@ func (t Tests) WhyUnusable() string {
 			"give a command with tests that commit, or that send requests to the service", strings.Join(t.UndoneOutboxes, " and "))
 	case len(t.SentTypes) > 0:
 		what := append(lists.Map(t.EarlyMessages, transaction.EarlyMessage.String), "only requests can show whether a crash loses those, so give a command that sends some")
-		return fmt.Sprintf("the tests have sent %s from their own process, and no transaction has stored an event; %s", listFew(t.SentTypes), strings.Join(what, "; "))
+		return fmt.Sprintf("the tests have sent %s from their own process, and no transaction has stored an event; %s", lists.JoinFirst(t.SentTypes, maxNamedTypes), strings.Join(what, "; "))
 	}
 	return fmt.Sprintf("the tests have sent no request to the service, and none of their %d transactions has added a row to an outbox or a queue; "+
 		"give a command with tests that do, or that send requests", t.CommitCount)
@@ -132,7 +134,7 @@ func (f *finder) accountForTests() {
 		}
 	}
 	if types := lists.Keep(f.tests.SentTypes, f.isOwedByNoRoute); len(types) > 0 {
-		found.Notes = append(found.Notes, "Your tests have sent "+listFew(types)+" from their own process. If your service sends that, only a request can test it.")
+		found.Notes = append(found.Notes, "Your tests have sent "+lists.JoinFirst(types, maxNamedTypes)+" from their own process. If your service sends that, only a request can test it.")
 	}
 	found.EarlyMessages = f.tests.EarlyMessages
 	found.Splits = lists.Keep(f.tests.Splits, func(s transaction.Split) bool {
@@ -145,12 +147,4 @@ func (f *finder) isOwedByNoRoute(eventType string) bool {
 	return !slices.ContainsFunc(f.found.Judged, func(r *trial.Route) bool {
 		return slices.ContainsFunc(r.Outputs, func(o route.Output) bool { return strings.HasPrefix(o.Type+manifest.OwedTo, eventType+manifest.OwedTo) })
 	})
-}
-
-func listFew(names []string) string {
-	const maxNames = 8
-	if len(names) > maxNames {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), len(names)-maxNames)
-	}
-	return strings.Join(names, ", ")
 }

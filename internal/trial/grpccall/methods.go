@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/dynamicpb"
 
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/protofile"
 )
 
@@ -172,8 +173,5 @@ func fieldNames(message protoreflect.MessageDescriptor) string {
 
 func listNames(names []string) string {
 	const maxNames = 30
-	if len(names) > maxNames {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), len(names)-maxNames)
-	}
-	return strings.Join(names, ", ")
+	return lists.JoinFirst(names, maxNames)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 const (
@@ -166,11 +167,8 @@ func formatTimeLeft(p harness.Progress, elapsed time.Duration) string {
 
 // formatCount returns a part of the status line, such as ", 2 warnings", or "" for a count of 0.
 func formatCount(n int, noun string) string {
-	switch n {
-	case 0:
+	if n == 0 {
 		return ""
-	case 1:
-		return ", 1 " + noun
 	}
-	return fmt.Sprintf(", %d %ss", n, noun)
+	return ", " + lists.Count(n, noun)
 }

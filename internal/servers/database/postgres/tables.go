@@ -22,13 +22,18 @@ const tablesSQL = `SELECT format('%I.%I', n.nspname, c.relname), format('%I.%I',
 	WHERE c.relkind IN ('r', 'p') AND n.nspname !~ '^(pg_|information_schema$|outboxtest_)'`
 
 // Tables lists the target's tables and their partitions.
-func (d *Database) Tables(ctx context.Context) (list []database.Table, err error) {
-	rows, err := d.Conn().Query(ctx, tablesSQL)
+func (d *Database) Tables(ctx context.Context) ([]database.Table, error) {
+	return queryAll[database.Table](ctx, d, "the service's tables", tablesSQL)
+}
+
+// queryAll fills the fields of a struct from the columns of each row, in their order.
+func queryAll[T any](ctx context.Context, d *Database, what, query string) (list []T, _ error) {
+	rows, err := d.Conn().Query(ctx, query)
 	if err == nil {
-		list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[database.Table])
+		list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[T])
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list the service's tables: %w", err)
+		return nil, fmt.Errorf("list %s: %w", what, err)
 	}
 	return list, nil
 }
@@ -62,13 +67,6 @@ const constraintsSQL = `SELECT format('%I.%I', nspname, relname),
 	FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind IN ('r', 'p') AND nspname !~ '^(pg_|information_schema$)'`
 
 // Constraints implements [database.Database].
-func (d *Database) Constraints(ctx context.Context) (list []outboxrow.Constraints, err error) {
-	rows, err := d.Conn().Query(ctx, constraintsSQL)
-	if err == nil {
-		list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[outboxrow.Constraints])
-	}
-	if err != nil {
-		return nil, fmt.Errorf("list the constraints of the service's tables: %w", err)
-	}
-	return list, nil
+func (d *Database) Constraints(ctx context.Context) ([]outboxrow.Constraints, error) {
+	return queryAll[outboxrow.Constraints](ctx, d, "the constraints of the service's tables", constraintsSQL)
 }

@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // ruleSyntaxHint tells the user how to write a rule.
@@ -303,16 +305,13 @@ func (r Rule) findHeader(header map[string][]string) ([]string, error) {
 func quoteNames(names []string) string {
 	const maxNames, maxLength = 8, 40
 	var quoted []string
-	for _, name := range names[:min(len(names), maxNames)] {
+	for _, name := range names {
 		if len(name) > maxLength {
 			name = name[:maxLength] + "..."
 		}
 		quoted = append(quoted, strconv.Quote(name))
 	}
-	if len(names) > maxNames {
-		return fmt.Sprintf("%s and %d more", strings.Join(quoted, ", "), len(names)-maxNames)
-	}
-	return strings.Join(quoted, ", ")
+	return lists.JoinFirst(quoted, maxNames)
 }
 
 // QuoteTruncated quotes a text for an error message. It shortens a long text.
