@@ -181,15 +181,8 @@ func (p *placeSearch) trace(job Job, deadline time.Time, s scenario.Scenario, is
 		out.History = nil
 	}
 	return places.Traced{View: history.NewView(out.History), HasFailed: err != nil, Lines: func(x *history.Exchange) []report.SourceLine {
-		return sourceLines(o.Origins.Lines(p.project(), x))
+		return places.SourceLines(o.Origins.Lines(p.project(), x))
 	}}
-}
-
-func sourceLines(lines []callsite.Line) (list []report.SourceLine) {
-	for _, l := range lines {
-		list = append(list, report.SourceLine{File: report.DisplayPath(l.Path), Number: l.Number, Text: l.Text})
-	}
-	return list
 }
 
 // addPlacesOfReplay finds the places and the hop of the first violation of each property that fails the replay.

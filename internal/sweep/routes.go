@@ -14,7 +14,6 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history/route"
-	"github.com/outboxtest/outboxtest/internal/history/transaction"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -35,9 +34,10 @@ type Routes struct {
 	Unjudged []UnjudgedRoute
 	// Silent names the writing routes without an output. Notes say what else is not tested, and Doubts why the run cannot pass.
 	Silent, Notes, Doubts []string
-	// Splits and EarlyMessages are what the tests have shown of the code that ran in their own process.
-	Splits        []transaction.Split
-	EarlyMessages []transaction.EarlyMessage
+	// WarningsOfTests are about the code that has run in the tests' own process.
+	WarningsOfTests []report.Violation
+	// LineByRoute has the line that stores the event of a transaction, if it is known.
+	LineByRoute map[string]*report.SourceLine
 	// LearnRest is set if only the suspects have been learned, see [Options.TriesSuspectsFirst]. It returns all routes.
 	LearnRest func(context.Context, *Run) (Routes, error)
 }
@@ -325,7 +325,7 @@ func (r *Run) addRoutes(out *report.Result) {
 func (r *Run) lineOf(route *trial.Route) report.Route {
 	entry := route.Entry()
 	line := report.Route{Name: route.Name, Decides: entry.Decides, Owes: entry.Owes, Once: entry.Once, Key: route.KeyKind(), LeftOut: route.LeftOut}
-	line.IsTransaction = isTransaction(route)
+	line.IsTransaction, line.Line = isTransaction(route), r.routes.LineByRoute[route.Name]
 	for _, run := range r.runsOf(route) {
 		line.WhyUnjudged = cmp.Or(line.WhyUnjudged, r.whyLeftOut(run.Name))
 		if _, isRecorded := r.Recorder.recordingOfRun(run.Name); isRecorded && run.Scenario.Races() {

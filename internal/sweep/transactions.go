@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
-	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -13,7 +12,7 @@ import (
 // addWarningsOfTests judges the code that has run inside the tests by what they have shown. No trial has run that code, so it gets
 // only warnings, and a claim about it gets no pass.
 func (r *Run) addWarningsOfTests(out *report.Result) {
-	warnings := r.routes.warningsOfTests()
+	warnings := r.routes.WarningsOfTests
 	i := slices.IndexFunc(out.Properties, func(p report.Property) bool { return p.Name == properties.EventInTransaction })
 	if i >= 0 && out.Properties[i].Claimed {
 		for _, v := range warnings {
@@ -32,17 +31,6 @@ func (r *Run) addWarningsOfTests(out *report.Result) {
 	}
 	p := &out.Properties[i]
 	p.Verdict, p.Warning, p.Violations = properties.Fail, true, append(p.Violations, warnings...)
-}
-
-func (r Routes) warningsOfTests() (warnings []report.Violation) {
-	const point = "no fault"
-	for _, split := range r.Splits {
-		warnings = append(warnings, report.Violation{Summary: split.String(), Route: split.Route, Point: point, Story: story.OfSplitInTests()})
-	}
-	for _, early := range r.EarlyMessages {
-		warnings = append(warnings, report.Violation{Summary: early.String(), Point: point, Story: story.OfEarlyMessageInTests()})
-	}
-	return warnings
 }
 
 func isTransaction(r *trial.Route) bool { return r.Request.Kind() == manifest.RequestTransaction }

@@ -21,6 +21,9 @@ func (l *Live) NewTestServers() *testservers.Servers {
 	return testservers.New(l.trial.launcher.Stack, l.DB, l.trial.launcher.Target)
 }
 
+// OriginsDir returns a folder for the hooks that find lines of code.
+func (l *Live) OriginsDir() string { return l.trial.launcher.OriginsDir() }
+
 // Schema returns the service's tables, and which of them it has polled so far.
 func (l *Live) Schema(ctx context.Context) (*transaction.Schema, error) {
 	tables, tablesErr := l.DB.Tables(ctx)

@@ -20,6 +20,8 @@ type Route struct {
 	Key history.KeyKind `json:"key,omitempty"`
 	// IsTransaction means that the route is a transaction of the tests. The code that writes it has got no faults.
 	IsTransaction bool `json:"transaction,omitempty"`
+	// Line stores the event of a transaction. It is nil unless the run has traced the tests.
+	Line *SourceLine `json:"line,omitempty"`
 	// Races counts the trials that have sent two copies of the request at once.
 	Races int `json:"races,omitempty"`
 	// Cells counts the exercised cells. Those of a relay count for one of its routes.

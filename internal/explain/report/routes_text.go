@@ -19,6 +19,14 @@ type shownRoute struct {
 	isJudged       bool
 }
 
+// NameWithLine returns a text such as "transaction order.placed (orders.py:12)".
+func (s shownRoute) NameWithLine() string {
+	if s.Line == nil {
+		return s.Name
+	}
+	return fmt.Sprintf("%s (%s:%d)", s.Name, filepath.Base(s.Line.File), s.Line.Number)
+}
+
 func withRoute(route, text string) string {
 	if route == "" {
 		return text
@@ -120,7 +128,7 @@ func (r Result) routeLines() []string {
 	shown := r.showRoutes()
 	table := fittedTableLines(func(widest int) (rows [][]string) {
 		for _, s := range shown {
-			rows = append(rows, []string{s.Name, "-> " + truncate(cmp.Or(listWithin(s.Owes, widest), "?"), widest), s.Count, s.Verdict})
+			rows = append(rows, []string{s.NameWithLine(), "-> " + truncate(cmp.Or(listWithin(s.Owes, widest), "?"), widest), s.Count, s.Verdict})
 		}
 		return rows
 	})

@@ -45,7 +45,9 @@ type Findings struct {
 // Split is an event whose row has always been committed by itself, next to the change that it is about.
 type Split struct {
 	// Route is the name of the event's script.
-	Route, Outbox, Change string
+	Route, Outbox, Change, ChangedTable string
+	// EventAt and ChangeAt are the times of one such pair of commits.
+	EventAt, ChangeAt time.Time
 	// IsEventFirst means that the change has followed.
 	IsEventFirst bool
 }
@@ -234,7 +236,8 @@ func bestOf(alike []*commit, countByKind map[string]int) *commit {
 // isFixture compares the sample of an event with those of the other events in its outbox. One of them is never a fixture.
 func (c *commit) isFixture(samples []*commit, isAboutRow map[*commit]bool) bool {
 	others := lists.Keep(samples, func(other *commit) bool { return other.events()[0].table.Name == c.events()[0].table.Name })
-	if slices.ContainsFunc(others, func(other *commit) bool { return other.wear < c.wear }) {
+	// A service may count an attempt or claim the row as it stores the event. A test of a relay seldom commits a change with it.
+	if c.isAlone() && slices.ContainsFunc(others, func(other *commit) bool { return other.wear < c.wear }) {
 		return true
 	}
 	return !isAboutRow[c] && slices.ContainsFunc(others, func(other *commit) bool { return other.wear == c.wear && isAboutRow[other] })
@@ -268,9 +271,10 @@ func (s *Schema) rowNamedBy(c, other *commit) (_ row, isNamed bool) {
 func (s *Schema) splitOf(alike []*commit, countByKind map[string]int) (_ Split, isSplit bool) {
 	for _, isEventFirst := range []bool{false, true} {
 		var named row
+		var neighbour *commit
 		countOfNeighbours := map[string]int{}
 		isBesideChange := func(c *commit) (isNamed bool) {
-			neighbour := map[bool]*commit{false: c.before, true: c.after}[isEventFirst]
+			neighbour = map[bool]*commit{false: c.before, true: c.after}[isEventFirst]
 			if !c.isAlone() || neighbour == nil || neighbour.name != "" {
 				return false
 			}
@@ -282,7 +286,11 @@ func (s *Schema) splitOf(alike []*commit, countByKind map[string]int) (_ Split, 
 			continue
 		}
 		if !slices.ContainsFunc(slices.Collect(maps.Keys(countOfNeighbours)), func(kind string) bool { return countOfNeighbours[kind] != countByKind[kind] }) {
-			return Split{Route: alike[0].name, Outbox: alike[0].events()[0].Table, Change: named.Kind + " " + named.Table, IsEventFirst: isEventFirst}, true
+			last := alike[len(alike)-1]
+			return Split{
+				Route: last.name, Outbox: last.events()[0].Table, Change: named.Kind + " " + named.Table, ChangedTable: named.Table,
+				EventAt: last.at, ChangeAt: neighbour.at, IsEventFirst: isEventFirst,
+			}, true
 		}
 	}
 	return Split{}, false

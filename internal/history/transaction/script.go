@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
@@ -13,9 +14,9 @@ import (
 // Script commits the rows of a transaction again. As the service would, it gives each new row a new id, because a running relay or
 // consumer may remember the last one. It never changes, so all jobs may use it at once.
 type Script struct {
-	name           string
-	writer         writer
-	rows, fixtures []row
+	name, eventTable string
+	writer           writer
+	rows, fixtures   []row
 	// isRenumbered has the indexes of the rows whose keys the server gives. The values have a [placeholder] for each.
 	isRenumbered map[int]bool
 	// generatedIDs are replaced at each commit, and uniqueTexts at each but the first of a trial.
@@ -31,7 +32,8 @@ func placeholder(rowIndex int) string { return fmt.Sprint(placeholderMark, rowIn
 
 func (s *Schema) newScript(c *commit) *Script {
 	script := &Script{
-		name: c.name, idCount: &s.idCount, writer: writer{c.at}, fixtures: fixturesOf(c), isRenumbered: map[int]bool{}, hasOutboxRow: c.events()[0].isInOutbox(), isAlone: c.isAlone(),
+		name: c.name, eventTable: c.events()[0].Table, idCount: &s.idCount, writer: writer{c.at}, fixtures: fixturesOf(c),
+		isRenumbered: map[int]bool{}, hasOutboxRow: c.events()[0].isInOutbox(), isAlone: c.isAlone(),
 	}
 	rows := lists.Keep(c.rows, func(r row) bool { return r.Kind != outboxrow.Truncate })
 	// An event that is seen to name no row may name one in an encoding.
@@ -114,6 +116,12 @@ func (s *Script) noteUniqueValues(r row) {
 
 // Name is that of the script's route.
 func (s *Script) Name() string { return s.name }
+
+// EventTable is the table of its first event.
+func (s *Script) EventTable() string { return s.eventTable }
+
+// CommittedAt is when the tests have committed it.
+func (s *Script) CommittedAt() time.Time { return s.writer.committedAt }
 
 // HasOutboxRow is false if only a trial can tell whether any of its rows waits for a relay.
 func (s *Script) HasOutboxRow() bool { return s.hasOutboxRow }

@@ -20,7 +20,10 @@ type Sent struct {
 }
 
 // EarlyMessage is a type of message that was sent before the commit of the row that it names.
-type EarlyMessage struct{ Type, Table string }
+type EarlyMessage struct {
+	Type, Table         string
+	SentAt, CommittedAt time.Time
+}
 
 func (m EarlyMessage) String() string {
 	return "in your tests, " + m.Type + " is sent while the transaction with the insert " + m.Table + " that it names is still open"
@@ -35,14 +38,14 @@ func (s *Schema) addMessages(found *Findings, sent []Sent, commits []*commit) {
 			continue
 		}
 		found.SentTypes = lists.AppendNew(found.SentTypes, eventType)
-		if table := s.openTableNamedBy(m, eventType, commits); table != "" {
-			found.EarlyMessages = append(found.EarlyMessages, EarlyMessage{eventType, table})
+		if table, at := s.openInsertNamedBy(m, eventType, commits); table != "" {
+			found.EarlyMessages = append(found.EarlyMessages, EarlyMessage{eventType, table, m.At, at})
 		}
 	}
 }
 
-// openTableNamedBy looks at the next commit of each open insert. One with a change of an outbox may be that of a relay.
-func (s *Schema) openTableNamedBy(m Sent, eventType string, commits []*commit) string {
+// openInsertNamedBy looks at the next commit of each open insert. One with a change of an outbox may be that of a relay.
+func (s *Schema) openInsertNamedBy(m Sent, eventType string, commits []*commit) (table string, committedAt time.Time) {
 	text := eventType + " " + string(m.Body)
 	asEvent := eventOf(row{Change: outboxrow.Change{Text: text, Row: outboxrow.Row{{Value: text}}}, table: &Table{Table: &outboxrow.Table{}}})
 	next, _ := slices.BinarySearchFunc(commits, m.At, func(c *commit, at time.Time) int { return c.at.Compare(at) })
@@ -56,9 +59,9 @@ func (s *Schema) openTableNamedBy(m Sent, eventType string, commits []*commit) s
 		}
 		for _, r := range lists.Keep(commits[next+i].rows, isInsert) {
 			if s.names(asEvent, r) {
-				return r.Table
+				return r.Table, commits[next+i].at
 			}
 		}
 	}
-	return ""
+	return "", time.Time{}
 }

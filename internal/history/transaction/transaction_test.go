@@ -87,14 +87,15 @@ func TestEachEventOfTheServiceGetsOneScript(t *testing.T) {
 	placed := order + " | " + event("order.placed", `{"order_id": 1}`)
 	retried := strings.Replace(event("order.paid", `{"order_id": 1}`), "attempts[integer]:0", "attempts[integer]:4", 1)
 	for want, commits := range map[string][]string{
-		"[] []":                         {user, order, "insert schema_migrations id[integer]:1"},
-		"[order.placed] []":             {user, placed, placed},
-		"[order.placed order.paid] []":  {placed, event("order.paid", `{"order_id": 1}`)},
-		"[order.placed] [order.paid]":   {placed, retried},
-		"[order.placed] [test.ping]":    {placed, event("test.ping", "{}")},
-		"[test.ping] []":                {event("test.ping", "{}")},
-		"[insert orders] []":            {order + " | insert outbox id[bigint]:1 aggregate_id[integer]:1"},
-		"[order.paid, order.placed] []": {placed + " | " + event("order.paid", "{}")},
+		"[] []":                           {user, order, "insert schema_migrations id[integer]:1"},
+		"[order.placed] []":               {user, placed, placed},
+		"[order.placed order.paid] []":    {placed, event("order.paid", `{"order_id": 1}`)},
+		"[order.placed] [order.paid]":     {placed, retried},
+		"[order.placed] [test.ping]":      {placed, event("test.ping", "{}")},
+		"[order.placed order.claimed] []": {placed, order + " | " + strings.Replace(retried, "order.paid", "order.claimed", 1)},
+		"[test.ping] []":                  {event("test.ping", "{}")},
+		"[insert orders] []":              {order + " | insert outbox id[bigint]:1 aggregate_id[integer]:1"},
+		"[order.paid, order.placed] []":   {placed + " | " + event("order.paid", "{}")},
 	} {
 		if got := namesOf(find(commits...)); got != want {
 			t.Errorf("got %s, want %s", got, want)

@@ -5,6 +5,9 @@ import (
 	"slices"
 )
 
+// TailBytes is the length of [Arrival.Tail]. It is short, because a client may write a long frame in pieces.
+const TailBytes = 16
+
 // Arrival is a message of an instance that has reached a proxy.
 type Arrival struct {
 	// Kind is the kind of call that makes such a message. It is [Write] if there is none.

@@ -45,7 +45,11 @@ type Rights struct {
 }
 
 // Traits is what an engine does to confine its containers.
-type Traits struct{ IsRootless, HasAppArmor, HasSELinux bool }
+type Traits struct {
+	IsRootless, HasAppArmor, HasSELinux bool
+	// System and Kernel describe its machine, which may be a virtual one, as in "Ubuntu 24.04.1 LTS" and "6.8.0-50-generic".
+	System, Kernel string
+}
 
 // Traits asks the engine.
 func (e *Engine) Traits(ctx context.Context) (Traits, error) {
@@ -56,7 +60,9 @@ func (e *Engine) Traits(ctx context.Context) (Traits, error) {
 	has := func(name string) bool {
 		return slices.ContainsFunc(result.Info.SecurityOptions, func(option string) bool { return strings.HasPrefix(option, "name="+name) })
 	}
-	return Traits{IsRootless: has("rootless"), HasAppArmor: has("apparmor"), HasSELinux: has("selinux")}, nil
+	return Traits{
+		IsRootless: has("rootless"), HasAppArmor: has("apparmor"), HasSELinux: has("selinux"), System: result.Info.OperatingSystem, Kernel: result.Info.KernelVersion,
+	}, nil
 }
 
 // Attachment reads the standard output of a container, and writes to its standard input. The engine removes the container when it exits.

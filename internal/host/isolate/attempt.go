@@ -55,6 +55,8 @@ type Attempt struct {
 	// Offered is the protocol whose greeting a client has got on a guess, and has not answered. HasDeclined means that it has left.
 	Offered     Protocol
 	HasDeclined bool
+	// ClientPort is set only for [Routes.DialAll].
+	ClientPort int
 	// Role says who has dialed, in a list with the attempts of several namespaces.
 	Role string
 }

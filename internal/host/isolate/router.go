@@ -179,7 +179,9 @@ func (r Routes) placeOf(a Attempt) string {
 func (r *router) connect(c *arrival, firstBytes []byte, answers *Answers) {
 	switch {
 	case r.routes().DialAll != nil:
-		r.forward(c.client, firstBytes, func(ctx context.Context) (net.Conn, error) { return r.routes().DialAll(ctx, c.Attempt) })
+		a := c.Attempt
+		a.ClientPort = portOf(c.client.RemoteAddr().String())
+		r.forward(c.client, firstBytes, func(ctx context.Context) (net.Conn, error) { return r.routes().DialAll(ctx, a) })
 	case c.LedTo == "":
 		reset(c.client)
 	case c.LedTo == LedToApp:

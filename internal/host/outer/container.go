@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -50,7 +51,7 @@ func describeContainer(ctx context.Context, o Options) (spec engine.AttachedSpec
 		return spec, c, err
 	}
 	user := userFor(traits)
-	spec.Rights, c.User = rightsFor(user, traits, restrictsUserNamespaces())
+	spec.Rights, c.User = rightsFor(user, traits, restrictsUserNamespaces(traits, os.DirFS("/proc/sys/kernel")))
 	spec.Owner, spec.OwnedDir = user, path.Join(cacheDir, strconv.Itoa(int(user.Uid)))
 	spec.SharedFolders = sharedFolders(c.Dir, slices.Concat([]string{os.Getenv("GITHUB_STEP_SUMMARY")}, o.Args))
 	c.SharedPaths = firstEntriesOf(spec.SharedFolders)
@@ -116,9 +117,17 @@ func userFor(traits engine.Traits) syscall.Credential {
 }
 
 // restrictsUserNamespaces is true on Ubuntu 24.04 and later. There, a new user namespace is of use only to a process with CAP_SYS_ADMIN.
-func restrictsUserNamespaces() bool {
-	setting, _ := os.ReadFile("/proc/sys/kernel/apparmor_restrict_unprivileged_userns") // most kernels lack it
-	return strings.TrimSpace(string(setting)) == "1"
+// The settings are those of this machine's kernel. They say nothing of an engine in a machine of its own, such as Colima's.
+func restrictsUserNamespaces(traits engine.Traits, settings fs.FS) bool {
+	read := func(name string) string {
+		value, _ := fs.ReadFile(settings, name) // a Mac has none of them
+		return strings.TrimSpace(string(value))
+	}
+	if read("osrelease") == traits.Kernel {
+		return read("apparmor_restrict_unprivileged_userns") == "1"
+	}
+	version, isUbuntu := strings.CutPrefix(traits.System, "Ubuntu ")
+	return traits.HasAppArmor && isUbuntu && version >= "24.04"
 }
 
 // rightsFor returns what the container needs to make namespaces. The user is nil unless the bridge starts as root, and has to start the

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/fstest"
 
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 )
@@ -71,4 +72,25 @@ func FuzzAMessageLeavesWhatFollowsIt(f *testing.F) {
 		}
 		_, _ = receive[request](&stream) // other bytes must not cause a panic
 	})
+}
+
+func TestTheEnginesOwnMachineDecidesWhetherNamespacesAreRestricted(t *testing.T) {
+	linux := func(setting string) fstest.MapFS {
+		return fstest.MapFS{"osrelease": {Data: []byte("6.8.0\n")}, "apparmor_restrict_unprivileged_userns": {Data: []byte(setting + "\n")}}
+	}
+	for name, c := range map[string]struct {
+		system, kernel string
+		client         fstest.MapFS
+		want           bool
+	}{
+		"Ubuntu":                   {"Ubuntu 24.04.1 LTS", "6.8.0", linux("1"), true},
+		"Ubuntu that allows them":  {"Ubuntu 24.04.1 LTS", "6.8.0", linux("0"), false},
+		"Docker Desktop on Ubuntu": {"Docker Desktop", "6.10.14-linuxkit", linux("1"), false},
+		"Colima on a Mac":          {"Ubuntu 24.04.1 LTS", "6.8.0", nil, true},
+		"an older machine":         {"Ubuntu 22.04.5 LTS", "5.15.0", nil, false},
+	} {
+		if got := restrictsUserNamespaces(engine.Traits{HasAppArmor: true, System: c.system, Kernel: c.kernel}, c.client); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
 }

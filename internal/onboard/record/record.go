@@ -325,6 +325,9 @@ func (r *Recorder) reviseAfterFailure(f *watch.Findings) (why string) {
 
 func (r *Recorder) reviseWorkingService(ctx context.Context, f *watch.Findings) (why string, _ error) {
 	r.supplier.SettleDotenv(f)
+	if why := r.replaceConsumers(r.last.seen); why != "" {
+		return why, nil
+	}
 	if why := r.useQueueAsBroker(f); why != "" || r.last.unusable != nil {
 		return why, nil
 	}

@@ -79,6 +79,23 @@ func (r *Recorder) reviseProposedRelay(did programActivity, hasOtherSender bool)
 	}
 }
 
+// replaceConsumers removes the folder's processes that have turned out to be consumers, if the user has given those. They would take
+// away the messages. It returns why the service is started again, or "".
+func (r *Recorder) replaceConsumers(seen *activity) (why string) {
+	var names []string
+	for _, c := range manifest.StartedConsumers(r.svc.Draft.Manifest) {
+		isRelay := slices.ContainsFunc(r.svc.Folder.Relays, hints.Deployed{Proposal: r.svc.ProposedConsumers[c.Key]}.Is)
+		if did := seen.of(c.Key); r.svc.IsGiven(service.Consumer.Key()) && !r.svc.IsGivenConsumer(c.Key) && !isRelay && (did.hasSubscribed || did.hasDeliveries) {
+			r.svc.LeaveOutProcess(c.Key, service.WhyReplaced)
+			names = append(names, service.FlagName(c.Key))
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "--consumer takes the place of " + strings.Join(names, " and ") + "."
+}
+
 // moveFinishedProcess finds another place for a process that has exited with status 0, which a consumer must not do.
 func (r *Recorder) moveFinishedProcess(key string, seen *activity) (why string) {
 	for _, c := range manifest.StartedConsumers(r.svc.Draft.Manifest) {
@@ -107,5 +124,9 @@ func (r *Recorder) leaveOutFailedProcess(f *watch.Findings, seen *activity) (why
 	}
 	what, _, _ := strings.Cut(f.Failure.What, ";") // the rest quotes its log, which may have a secret
 	r.svc.LeaveOutProcess(key, what)
-	return service.FlagName(key) + " is left out, because it does not run: " + f.Failure.What
+	why = service.FlagName(key) + " is left out, because it does not run: " + f.Failure.What
+	if log := f.Failure.Evidence; what == f.Failure.What && len(log) > 0 {
+		why += "; its log ends with: " + strings.TrimSpace(log[len(log)-1])
+	}
+	return why
 }

@@ -56,5 +56,9 @@ func (o *offer) whyEmpty(tests *routes.Tests) error {
 	case r.commandFailure() != "" && r.sharing() != hasDialedShared:
 		return fmt.Errorf("the command has failed, and no request was recorded at port %d; correct what its output says, or give the port of its requests with --record-port", r.proxy.Port)
 	}
-	return fmt.Errorf("no request was recorded at port %d; if the requests go to another port, give it with --record-port", o.recorder.proxy.Port)
+	advice := "if the requests go to another port, give it with --record-port"
+	if r := o.recorder; len(r.options.Command) > 0 && r.svc.Draft.Manifest.Isolate && r.sharing() != hasDialedShared {
+		advice += ". The command has dialed no database either, so its runner may have skipped the tests, as Gradle does without --rerun"
+	}
+	return fmt.Errorf("no request was recorded at port %d; %s", o.recorder.proxy.Port, advice)
 }

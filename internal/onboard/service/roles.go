@@ -91,12 +91,17 @@ func (svc *Service) addWithoutBroker(others []hints.Deployed) {
 	}
 }
 
+// WhyReplaced is the reason why a consumer of the folder does not run beside those that the user has given.
+const WhyReplaced = "--consumer takes its place"
+
 // whyNotRecorded returns "" for a process that belongs to the service. A repository may hold many services, of which the owner has
 // installed one. Their workers may take its events, so they run unless the user has named the workers. An image needs no installing.
 func (svc *Service) whyNotRecorded(d hints.Deployed) string {
 	isWorker := d.UsesBroker || slices.ContainsFunc(slices.Concat(svc.Folder.Relays, svc.Folder.Consumers), d.Is)
 	hasGivenWorkers := svc.IsGiven(Relay.Key()) || svc.IsGiven(Consumer.Key())
 	switch {
+	case svc.IsGiven(Consumer.Key()) && slices.ContainsFunc(svc.Folder.Consumers, d.Is):
+		return WhyReplaced
 	case svc.mayBeGiven(d):
 		return "--relay or --consumer may start it in other words"
 	case svc.Folder.IsInProjectOf(d, svc.App()), isWorker && !hasGivenWorkers:
@@ -111,10 +116,7 @@ func (svc *Service) mayBeGiven(d hints.Deployed) bool {
 		p, _ := svc.ProcessOf(c.Key)
 		return p.Text == ""
 	})
-	if slices.ContainsFunc(svc.Folder.Relays, d.Is) {
-		return hasUnknownConsumer || svc.HasUnknownRelay()
-	}
-	return hasUnknownConsumer && slices.ContainsFunc(svc.Folder.Consumers, d.Is)
+	return slices.ContainsFunc(svc.Folder.Relays, d.Is) && (hasUnknownConsumer || svc.HasUnknownRelay())
 }
 
 // IsGivenConsumer reports whether the consumer comes from a flag, and not from the folder.

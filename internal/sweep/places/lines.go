@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/host/callsite"
 )
 
 // lineAndCaller is how many lines of a stack a place usually has.
@@ -13,6 +14,7 @@ const lineAndCaller = 2
 
 // stack is the user's code that has made an exchange, beginning with the innermost line.
 type stack struct {
+	// exchange is nil for a step of the tests' own process.
 	exchange *history.Exchange
 	lines    []report.SourceLine
 }
@@ -42,6 +44,9 @@ func (s stack) countHelpers(other stack) int {
 }
 
 func (s stack) hasStatement(l report.SourceLine) bool {
+	if s.exchange == nil {
+		return false
+	}
 	statement, text := s.exchange.SentLabel(), strings.ToLower(l.Text)
 	if statement.OnlyWrittenTable() == "" {
 		return false
@@ -52,7 +57,7 @@ func (s stack) hasStatement(l report.SourceLine) bool {
 
 // indexOfFork returns the outermost line that the other stack lacks. It returns -1 unless one function leads to both steps.
 func (s stack) indexOfFork(other stack) int {
-	if other.exchange == nil || other.exchange.Instance() != s.exchange.Instance() {
+	if s.exchange != nil && (other.exchange == nil || other.exchange.Instance() != s.exchange.Instance()) {
 		return -1
 	}
 	i, j := len(s.lines)-1, len(other.lines)-1
@@ -63,4 +68,12 @@ func (s stack) indexOfFork(other stack) int {
 		return -1
 	}
 	return i
+}
+
+// SourceLines returns the lines as a report has them.
+func SourceLines(lines []callsite.Line) (list []report.SourceLine) {
+	for _, l := range lines {
+		list = append(list, report.SourceLine{File: report.DisplayPath(l.Path), Number: l.Number, Text: l.Text})
+	}
+	return list
 }

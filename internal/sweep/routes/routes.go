@@ -35,6 +35,9 @@ func AddTo(ctx context.Context, s *session.Session, r *sweep.Run, sc scenario.Sc
 	if err != nil {
 		return errors.Join(err, r.Pool.StopAddedJobs())
 	}
+	if sc.Route == "" {
+		found = withLinesOfTests(ctx, s, r, found)
+	}
 	r.UseRoutes(found)
 	return nil
 }

@@ -33,8 +33,12 @@ type source struct {
 	secrets *secret.Set
 }
 
+func (s source) serviceOf(p *Player) service {
+	return service{player: p, Instance: p.live.Instances.Get(faults.App.Instance(0)), secrets: s.secrets}
+}
+
 func (s source) sendAll(ctx context.Context, p *Player) error {
-	app := service{player: p, Instance: p.live.Instances.Get(faults.App.Instance(0)), secrets: s.secrets}
+	app := s.serviceOf(p)
 	for _, r := range s.Requests.Send {
 		p.WatchListed(ctx, r, func() manifest.Request {
 			s.send(ctx, app, r)
@@ -109,6 +113,7 @@ func (s source) awaitCommand(ctx context.Context, app service) error {
 	proxy.Attach(ctx, app, app.Watch)
 	var output lastLines
 	spec := proc.Spec{Name: "requests.run", Argv: call.Argv, Dir: s.CommandDir(manifest.Command{Dir: s.Requests.Dir}), Guard: s.session.Guard, OnLine: output.add}
+	app.trace.Wrap(&spec, s.session.RoleCommand)
 	command, err := proxy.StartCommand(ctx, spec, s.Isolate, s.session.RoleCommand)
 	if err != nil {
 		return errorOfRequests("write the program and its arguments as a list", "%v", err)
@@ -167,6 +172,8 @@ type service struct {
 	// servers is nil without a command.
 	servers       *testservers.Servers
 	hasOwnServers bool
+	// trace is nil unless the command runs only to show its lines. The player then keeps no request.
+	trace *testservers.Trace
 }
 
 // DialLike implements [capture.Service].
@@ -180,6 +187,10 @@ func (s service) DialLike(ctx context.Context, a isolate.Attempt) (net.Conn, err
 // Watch implements [capture.Service].
 func (s service) Watch(ctx context.Context, x *har.Exchange, send func()) {
 	x.AddSecretsTo(s.secrets)
+	if s.trace != nil {
+		send()
+		return
+	}
 	s.player.Watch(ctx, x, send)
 }
 

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/history/transaction"
@@ -136,10 +138,20 @@ func (f *finder) accountForTests() {
 	if types := lists.Keep(f.tests.SentTypes, f.isOwedByNoRoute); len(types) > 0 {
 		found.Notes = append(found.Notes, "Your tests have sent "+lists.JoinFirst(types, maxNamedTypes)+" from their own process. If your service sends that, only a request can test it.")
 	}
-	found.EarlyMessages = f.tests.EarlyMessages
-	found.Splits = lists.Keep(f.tests.Splits, func(s transaction.Split) bool {
+	splits := lists.Keep(f.tests.Splits, func(s transaction.Split) bool {
 		return slices.ContainsFunc(found.Judged, func(r *trial.Route) bool { return r.Name == s.Route })
 	})
+	found.WarningsOfTests = append(lists.Map(splits, warningOfSplit), lists.Map(f.tests.EarlyMessages, warningOfEarlyMessage)...)
+}
+
+const pointOfWarnings = "no fault"
+
+func warningOfSplit(s transaction.Split) report.Violation {
+	return report.Violation{Summary: s.String(), Route: s.Route, Point: pointOfWarnings, Story: story.OfSplitInTests()}
+}
+
+func warningOfEarlyMessage(m transaction.EarlyMessage) report.Violation {
+	return report.Violation{Summary: m.String(), Point: pointOfWarnings, Story: story.OfEarlyMessageInTests()}
 }
 
 // isOwedByNoRoute goes by the type alone, because the tests have had another broker.

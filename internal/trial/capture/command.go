@@ -2,9 +2,12 @@ package capture
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"net"
 	"os"
+	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
@@ -16,6 +19,7 @@ import (
 // is that of [Service.DialLike], because tests fill and empty them. All other connections lead where they would without it.
 // It also shares the service's overlays, because tests write files for the service and read those that it has written.
 func (p *Proxy) StartCommand(ctx context.Context, command proc.Spec, isIsolated bool, self isolate.SelfCommand) (_ *proc.Process, err error) {
+	command.Env = withoutCachedResults(command.Env)
 	if outer.IsInside() { // only the user's machine has the command, and there it cannot be isolated
 		return proc.Start(ctx, outer.OnHost(command))
 	}
@@ -27,9 +31,6 @@ func (p *Proxy) StartCommand(ctx context.Context, command proc.Spec, isIsolated 
 	}
 	folders, greetings := p.isolationOfService()
 	greetings.Env = command.Env
-	if command.Env == nil {
-		greetings.Env = os.Environ()
-	}
 	routes := isolate.Routes{DialAll: p.dialForCommand, AppPorts: p.listeningPorts(), Greetings: greetings}
 	if p.network, err = isolate.Open(ctx, isolate.Options{SelfCommand: self, Guard: command.Guard, Routes: routes, Folders: folders}); err != nil {
 		return nil, err
@@ -40,6 +41,16 @@ func (p *Proxy) StartCommand(ctx context.Context, command proc.Spec, isIsolated 
 		folders.Volumes.HoldUntil(process.Done())
 	}
 	return process, err
+}
+
+// withoutCachedResults makes the runners that remember a passed test run it again. It takes nil for this process's environment.
+// Go's cache compares GODEBUG, and unlike GOFLAGS that variable hides none of the user's stored settings.
+func withoutCachedResults(env []string) []string {
+	if env == nil {
+		env = os.Environ()
+	}
+	settings := strings.TrimPrefix(os.Getenv("GODEBUG")+",outboxtest="+rand.Text(), ",")
+	return append(slices.Clip(env), "GODEBUG="+settings, "TURBO_FORCE=true", "NX_SKIP_NX_CACHE=true")
 }
 
 // Isolated is a [Service] that has namespaces of its own.

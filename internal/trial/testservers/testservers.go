@@ -78,7 +78,7 @@ func (s *Servers) Dial(ctx context.Context, a isolate.Attempt) (net.Conn, error)
 	if b.logIn != nil {
 		server = b.logIn(socket)
 	}
-	return &conn{Conn: socket, server: server, writer: server, tap: s.traffic.tapBroker(b.newCodec())}, nil
+	return &conn{Conn: socket, server: server, writer: server, tap: s.traffic.tapBroker(b.newCodec(), a.ClientPort)}, nil
 }
 
 func (s *Servers) dialDatabase(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
@@ -98,7 +98,7 @@ func (s *Servers) dialDatabase(ctx context.Context, a isolate.Attempt) (net.Conn
 	}
 	server := handshake.Wrap(socket)
 	watched := login.WatchStatements(server, d.Dialect, func(sql string) { session.prepareFor(ctx, sql) })
-	tap, endTransaction := s.traffic.tapDatabase(engines.Of(d.Kind).NewCodec(""))
+	tap, endTransaction := s.traffic.tapDatabase(engines.Of(d.Kind).NewCodec(""), a.ClientPort)
 	return &conn{Conn: socket, server: server, writer: watched, tap: tap, onClose: sync.OnceFunc(func() {
 		session.end()
 		endTransaction()

@@ -19,7 +19,8 @@ import (
 
 // tap decodes the bytes of one connection as they pass. It ends at the first that it cannot read.
 type tap struct {
-	see func(frame.Event)
+	// see also gets the frame of the event.
+	see func(frame.Event, []byte)
 
 	mu     sync.Mutex
 	codec  frame.Conversation
@@ -47,7 +48,7 @@ func (t *tap) read(from frame.Direction, p []byte) {
 			return
 		}
 		for _, e := range events {
-			t.see(e)
+			t.see(e, t.unread[from][:length])
 		}
 		t.unread[from] = t.unread[from][length:]
 	}
@@ -57,6 +58,8 @@ func (t *tap) read(from frame.Direction, p []byte) {
 type traffic struct {
 	// now is on the clock of the database.
 	now func() time.Time
+	// trace may be nil.
+	trace *Trace
 
 	mu         sync.Mutex
 	sent       []transaction.Sent
@@ -66,11 +69,13 @@ type traffic struct {
 }
 
 // tapDatabase returns the tap for a connection, and what to call at its end.
-func (t *traffic) tapDatabase(codec frame.Conversation) (_ *tap, end func()) {
+func (t *traffic) tapDatabase(codec frame.Conversation, clientPort int) (_ *tap, end func()) {
 	own := &tap{codec: codec}
 	var requested []string
-	own.see = func(e frame.Event) {
-		for _, access := range lists.Keep(e.Accesses, func(a faults.Access) bool { return label.Of(a.String()).Kind() == label.KindInsert }) {
+	trace := t.trace.followTransactions(clientPort, t.now)
+	own.see = func(e frame.Event, sent []byte) {
+		trace(e, sent)
+		for _, access := range lists.Keep(e.Accesses, isInsert) {
 			requested = append(requested, access.Table)
 		}
 		if e.Kind != frame.Reply {
@@ -86,6 +91,10 @@ func (t *traffic) tapDatabase(codec frame.Conversation) (_ *tap, end func()) {
 	}
 	return own, func() { t.endTransaction(own, false) }
 }
+
+func isInsert(a faults.Access) bool { return label.Of(a.String()).Kind() == label.KindInsert }
+
+func isWrite(a faults.Access) bool { return label.Of(a.String()).OnlyWrittenTable() != "" }
 
 func (t *traffic) noteInserts(of *tap, tables []string) {
 	t.mu.Lock()
@@ -106,15 +115,16 @@ func (t *traffic) endTransaction(of *tap, isCommitted bool) {
 	delete(t.insertsByTap, of)
 }
 
-func (t *traffic) tapBroker(codec frame.Conversation) *tap {
+func (t *traffic) tapBroker(codec frame.Conversation, clientPort int) *tap {
 	const maxMessages, maxBodyBytes = 10_000, 16 << 10
-	return &tap{codec: codec, see: func(e frame.Event) {
+	return &tap{codec: codec, see: func(e frame.Event, bytesOfFrame []byte) {
 		isOnItsWay := e.Kind == frame.Request || e.Kind == frame.OneWay
 		if !isOnItsWay || e.Message == nil || !label.KindOf(e.Label).IsPublish() {
 			return
 		}
 		sent := transaction.Sent{Message: recorder.MessageOf(e.Message), At: t.now()}
 		sent.Body = bytes.Clone(sent.Body[:min(len(sent.Body), maxBodyBytes)])
+		t.trace.noteMessage(sent.At, clientPort, bytesOfFrame)
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		for _, tables := range t.insertsByTap {

@@ -2,11 +2,12 @@
 'use strict';
 const asyncHooks = require('async_hooks');
 const fs = require('fs');
-const { findSourceMap } = require('module');
+const { findSourceMap, SourceMap, syncBuiltinESMExports } = require('module');
 const net = require('net');
 const path = require('path');
 const stream = require('stream');
 const { fileURLToPath } = require('url');
+const vm = require('vm');
 
 /** @typedef {{file: string, line: number, compiled?: string}} Frame */
 /** @typedef {{sites: NodeJS.CallSite[], id?: string}} Origin */
@@ -19,6 +20,8 @@ const CONTINUATIONS = new Set(['PROMISE', 'TickObject', 'Immediate', 'Microtask'
 
 /** @type {WeakMap<object, Origin>} The keys are continuations, and chunks that wait in a stream. */
 const origins = new WeakMap();
+/** @type {Map<string, {code: string, lineOffset: number, map?: SourceMap | null}>} The files that a test runner has compiled by itself. */
+const scripts = new Map();
 let originCount = 0;
 let hasJournal = false;
 
@@ -57,11 +60,29 @@ function toPath(name) {
   return name.startsWith('file:') ? fileURLToPath(name) : name.replace(/^webpack:\/\/[^/]*\//, `${process.cwd()}/`);
 }
 
+/** @param {unknown} code @param {string | {filename?: string, lineOffset?: number} | undefined} options */
+function noteScript(code, options) {
+  const { filename, lineOffset = 0 } = typeof options === 'string' ? { filename: options } : options || {};
+  if (typeof code === 'string' && filename && !filename.includes('/node_modules/')) scripts.set(filename, { code, lineOffset });
+}
+
+/** @param {string} code @returns {SourceMap | null} */
+function inlineMapOf(code) {
+  const found = [...code.matchAll(/^\/\/# sourceMappingURL=data:[^,]*base64,([\w+/=]+)/gm)].pop();
+  try {
+    return found ? new SourceMap(JSON.parse(Buffer.from(found[1], 'base64').toString())) : null;
+  } catch {
+    return null;
+  }
+}
+
 /** @param {NodeJS.CallSite} site @returns {Frame[]} nothing for a line that a compiler has added */
 function toFrames(site) {
   const file = toPath(site.getFileName());
-  const line = site.getLineNumber();
-  const map = findSourceMap(site.getFileName());
+  const script = scripts.get(site.getFileName());
+  if (script && script.map === undefined) script.map = inlineMapOf(script.code);
+  const line = site.getLineNumber() - (script ? script.lineOffset : 0);
+  const map = (script && script.map) || findSourceMap(site.getFileName());
   if (!map) {
     const keepsLines = /\.[cm]?js$/.test(file) || (process.features.typescript === 'strip' && !require.extensions['.ts']);
     return [{ file, line: keepsLines ? line : 0 }];
@@ -97,6 +118,23 @@ stream.Duplex.prototype.write = function (...args) {
   if (isRecording()) noteWrite(this, args[0], args[1]);
   return write.apply(this, args);
 };
+
+// Jest and Vitest compile each file by themselves, so Node does not know its source map.
+for (const [name, indexOfOptions] of [['runInThisContext', 1], ['compileFunction', 2]]) {
+  vm[name] = new Proxy(vm[name], {
+    apply(original, self, args) {
+      noteScript(args[0], args[indexOfOptions]);
+      return Reflect.apply(original, self, args);
+    },
+  });
+}
+vm.Script = new Proxy(vm.Script, {
+  construct(original, args, derived) {
+    noteScript(args[0], args[1]);
+    return Reflect.construct(original, args, derived);
+  },
+});
+syncBuiltinESMExports();
 
 asyncHooks.createHook({
   init(_id, type, _trigger, resource) {

@@ -4,6 +4,7 @@ $BUG is marks-first for a relay that loses events, and apart for a loan that com
 """
 import json
 import os
+import socket
 import sys
 import time
 import urllib.request
@@ -37,6 +38,16 @@ def take_back(db: pg.Connection, loan: int) -> None:
     db.run("UPDATE loans SET status = 'back' WHERE id = %s", loan)
     announce(db, "loan.ended", {"loan_id": loan})
     db.run("COMMIT")
+
+
+def enrol(db: pg.Connection, email: str) -> None:
+    db.run("BEGIN")
+    reader = db.run("INSERT INTO readers (email) VALUES (%s) RETURNING id", email)[0][0]
+    body = f'{{"type": "reader.joined", "reader_id": {reader}}}'
+    with socket.create_connection(("localhost", 6379)) as redis:
+        redis.sendall(f"*3\r\n$5\r\nLPUSH\r\n$4\r\njobs\r\n${len(body)}\r\n{body}\r\n".encode())
+        assert redis.recv(16) == b":1\r\n"
+    db.run("COMMIT")  # of the reader
 
 
 def send_one(db: pg.Connection) -> bool:

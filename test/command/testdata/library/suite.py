@@ -1,6 +1,5 @@
 """The library's tests. Each argument names one way in which teams prepare their database."""
 import os
-import socket
 import sys
 import urllib.request
 from pathlib import Path
@@ -59,13 +58,14 @@ def apart() -> None:
 def early() -> None:
     db = library.connect()
     test_loans(db)
-    db.run("BEGIN")
-    reader = db.run("INSERT INTO readers (email) VALUES ('bo@example.test') RETURNING id")[0][0]
-    body = f'{{"type": "reader.joined", "reader_id": {reader}}}'
-    with socket.create_connection(("localhost", 6379)) as redis:
-        redis.sendall(f"*3\r\n$5\r\nLPUSH\r\n$4\r\njobs\r\n${len(body)}\r\n{body}\r\n".encode())
-        assert redis.recv(16) == b":1\r\n"
-    db.run("COMMIT")
+    library.enrol(db, "bo@example.test")
+
+
+def arranged() -> None:
+    """The test stores the loan by itself, and then asks for its event."""
+    db = library.connect()
+    loan = int(db.run("INSERT INTO loans (reader_id, barcode) VALUES (%s, 'B-1') RETURNING id", add_reader(db))[0][0])
+    library.announce(db, "loan.due", {"loan_id": loan})
 
 
 def rollback() -> None:
