@@ -185,3 +185,17 @@ func TestARowWhoseValueGoesOutFromALaterCommitIsInDoubt(t *testing.T) {
 		}
 	}
 }
+
+func TestALaterUpdateDecidesOnlyIfTheEventMayReportIt(t *testing.T) {
+	const flow = "5f0c7a52-6f0e-4c0b-9a57-0d6f1b7c3e11"
+	for _, c := range []struct{ eventType, earlierTable, want string }{
+		{"code.issued", "codes", "insert codes"},
+		{"flow.waiting", "codes", "update flows"},
+		{"code.issued", "audit_log", "update flows"},
+	} {
+		body := `{"type":"` + c.eventType + `","flow_id":"` + flow + `"}`
+		l := lessonOfSteps(rowOf(outboxrow.Insert, c.earlierTable, "1001", "flow_id", flow), body, rowOf(outboxrow.Update, "flows", flow, "state", "waiting"))
+		l.EarlierRows = []outboxrow.Change{rowOf(outboxrow.Insert, "flows", flow, "state", "new")}
+		wantEqual(t, c.eventType+" after "+c.earlierTable, strings.Join(mustLearn(t, l).Entry().Decides, ", "), c.want)
+	}
+}

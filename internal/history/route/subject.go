@@ -95,10 +95,27 @@ func (w write) mayRecordSending() bool {
 	return mayHoldOutputs(w.Change) || auditNamePattern.MatchName(w.Table) || sendingNamePattern.MatchName(w.Table)
 }
 
+// mayFollowEvent is true of a later update of which the event says nothing, if the request has already added a row that refers to the
+// same one. The event may be about that new row, as a mail with a code is, while the update only moves a flow on.
+func (w write) mayFollowEvent(e event, writes []write, releasedAt time.Duration) bool {
+	isInType := func(c outboxrow.Column) bool {
+		return c.Value != "" && strings.Contains(strings.ToLower(e.eventType), strings.ToLower(c.Value))
+	}
+	isLaterUpdate := w.Kind == outboxrow.Update && w.at > releasedAt && w.isOldVersionKnown
+	if !isLaterUpdate || e.hasValueOf(w.changed) || slices.ContainsFunc(w.changed, isInType) {
+		return false
+	}
+	return slices.ContainsFunc(writes, func(earlier write) bool {
+		return earlier.Adds() && earlier.at <= releasedAt && !earlier.mayRecordSending() && slices.Contains(valuesOf(earlier.Change), keyColumnOf(w.Change).Value)
+	})
+}
+
 // fromSubject leaves out the writes that precede the row which the event is about. The request has sent the event, or has committed
 // its outbox row, at that time.
 func fromSubject(writes []write, e event, releasedAt time.Duration) []write {
-	named := lists.Keep(writes, func(w write) bool { return e.surelyNames(w) && !w.mayRecordSending() })
+	named := lists.Keep(writes, func(w write) bool {
+		return e.surelyNames(w) && !w.mayRecordSending() && !w.mayFollowEvent(e, writes, releasedAt)
+	})
 	if len(named) == 0 {
 		return writes
 	}

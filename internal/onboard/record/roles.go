@@ -124,9 +124,10 @@ func (r *Recorder) leaveOutFailedProcess(f *watch.Findings, seen *activity) (why
 	}
 	what, _, _ := strings.Cut(f.Failure.What, ";") // the rest quotes its log, which may have a secret
 	r.svc.LeaveOutProcess(key, what)
-	why = service.FlagName(key) + " is left out, because it does not run: " + f.Failure.What
-	if log := f.Failure.Evidence; what == f.Failure.What && len(log) > 0 {
-		why += "; its log ends with: " + strings.TrimSpace(log[len(log)-1])
+	ownError := f.Failure.What
+	if log := f.Failure.Evidence; what == ownError && len(log) > 0 {
+		ownError += "; its log ends with: " + strings.TrimSpace(log[len(log)-1])
 	}
-	return why
+	r.svc.Tell(service.LabelLeftOut, ownError)
+	return service.FlagName(key) + " is left out, because it does not run."
 }

@@ -343,3 +343,8 @@ func (p *Player) UnreadOutboxes() []string {
 	}
 	return lists.Keep(p.whole.UntouchedOutboxes(), func(table string) bool { return !p.live.HasPolled(table) })
 }
+
+// HasLedToMessage needs [Player.Finish]. It leaves out what the service sends at its start, such as a job that is due every hour.
+func (p *Player) HasLedToMessage() bool {
+	return len(p.played) > 0 && slices.ContainsFunc(p.whole.Sent, func(m route.Message) bool { return m.At >= p.played[0].SentAt })
+}

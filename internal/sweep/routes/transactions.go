@@ -157,6 +157,7 @@ func warningOfEarlyMessage(m transaction.EarlyMessage) report.Violation {
 // isOwedByNoRoute goes by the type alone, because the tests have had another broker.
 func (f *finder) isOwedByNoRoute(eventType string) bool {
 	return !slices.ContainsFunc(f.found.Judged, func(r *trial.Route) bool {
-		return slices.ContainsFunc(r.Outputs, func(o route.Output) bool { return strings.HasPrefix(o.Type+manifest.OwedTo, eventType+manifest.OwedTo) })
+		isOwed := func(o route.Output) bool { return strings.HasPrefix(o.Type+manifest.OwedTo, eventType+manifest.OwedTo) }
+		return baseName(r.Name) == transaction.NamePrefix+eventType || slices.ContainsFunc(r.Outputs, isOwed)
 	})
 }
