@@ -59,6 +59,7 @@ type (
 const (
 	SharedServers = manifest.SharedServers
 	OwnServers    = manifest.OwnServers
+	EmptyServers  = manifest.EmptyServers
 )
 
 // RequestKind says how a request reaches the app.

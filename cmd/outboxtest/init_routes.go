@@ -82,10 +82,8 @@ func (c *initCommand) saveDraftWith(requests manifest.Requests, path string) err
 
 func (c *initCommand) requestsOfCommand(manifestDir string) (manifest.Requests, error) {
 	requests := manifest.Requests{Port: c.recorded.OfferedPort}
-	if c.recorded.HasOwnServers {
-		requests.Servers = manifest.OwnServers
-	}
-	if c.recorded.HasOwnServers && len(c.recorded.Exchanges) == 0 { // a run then works beside the owner's own service
+	requests.Servers = c.recorded.Servers
+	if requests.Servers.AreOwn() && len(c.recorded.Exchanges) == 0 { // a run then works beside the owner's own service
 		requests.Port = 0
 	}
 	for _, word := range c.recordOptions.Command {

@@ -11,14 +11,16 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/transaction"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/testservers"
 )
 
 // This file serves a test command that runs the service's code in its own process.
 
 // NewTestServers returns servers that last no longer than the trial. The caller must close them.
-func (l *Live) NewTestServers() *testservers.Servers {
-	return testservers.New(l.trial.launcher.Stack, l.DB, l.trial.launcher.Target)
+func (l *Live) NewTestServers(kind manifest.TestServers) *testservers.Servers {
+	return testservers.New(l.trial.launcher.Stack, l.DB, l.trial.launcher.Target, kind)
 }
 
 // OriginsDir returns a folder for the hooks that find lines of code.
@@ -65,12 +67,12 @@ func (l *Live) HasPolled(table string) bool {
 	})
 }
 
-// polledTables has those in which a statement has found nothing twice.
+// polledTables has those in which a statement has found nothing twice. A cleanup only deletes, and does not count.
 func (l *Live) polledTables() map[string]bool {
 	isPolled, hasRun := map[string]bool{}, map[history.PollStatement]bool{}
 	for _, x := range history.NewView(l.History()).Exchanges() {
 		poll, mayBePoll := x.Poll()
-		if !mayBePoll || !poll.FoundNothing || x.Server() != faults.Postgres {
+		if !mayBePoll || !poll.FoundNothing || poll.Label.Kind() == label.KindDelete || x.Server() != faults.Postgres {
 			continue
 		}
 		for _, word := range poll.Label.Words() {

@@ -121,7 +121,9 @@ func variantsOf(sample *commit, alike []*commit) (variants []*commit) {
 		isKnown[shape] = true
 		return !wasKnown && c != sample && len(variants) < maxVariants
 	}
-	all := lists.Keep(append([]*commit{sample}, alike...), func(c *commit) bool { return c.wear == sample.wear && c.isAlone() == sample.isAlone() })
+	all := lists.Keep(append([]*commit{sample}, alike...), func(c *commit) bool {
+		return c.wear == sample.wear && c.isAlone() == sample.isAlone() && (c == sample || !c.handsOnEvent())
+	})
 	for _, c := range all {
 		if isNew(c, c.words) {
 			variants = append(variants, c)
@@ -229,7 +231,7 @@ func (c *commit) isAlone() bool { return len(lists.Keep(c.rows, row.isInOutbox))
 // bestOf prefers what the service's own code is likeliest to have committed: a new event with its change, of the commonest kind.
 func bestOf(alike []*commit, countByKind map[string]int) *commit {
 	return slices.MinFunc(alike, func(a, b *commit) int {
-		return cmp.Or(a.wear-b.wear, lists.TrueFirst(!a.isAlone(), !b.isAlone()), countByKind[b.kind]-countByKind[a.kind], a.emptyCount-b.emptyCount)
+		return cmp.Or(a.wear-b.wear, lists.TrueFirst(!a.handsOnEvent(), !b.handsOnEvent()), lists.TrueFirst(!a.isAlone(), !b.isAlone()), countByKind[b.kind]-countByKind[a.kind], a.emptyCount-b.emptyCount)
 	})
 }
 
@@ -243,9 +245,25 @@ func (c *commit) isFixture(samples []*commit, isAboutRow map[*commit]bool) bool 
 	return !isAboutRow[c] && slices.ContainsFunc(others, func(other *commit) bool { return other.wear == c.wear && isAboutRow[other] })
 }
 
-// namesRowNearby looks as far as the fixtures of one test may reach.
+// maxDistance is how many commits the fixtures of one test may take.
+const maxDistance = 30
+
+// handsOnEvent is true of a handler's commit that copies an earlier event into another table, such as one of deliveries. The real handler
+// does that in the route of the event, and no script has the earlier row.
+func (c *commit) handsOnEvent() bool {
+	own := c.events()[0]
+	for n, other := 0, c.before; other != nil && n < maxDistance; n, other = n+1, other.before {
+		isCopied := func(r row) bool {
+			return r.Adds() && r.isInOutbox() && r.table != own.table && isGenerated(r.key().Value) && strings.Contains(own.Text, r.key().Value)
+		}
+		if other.name == c.name && slices.ContainsFunc(other.rows, isCopied) {
+			return true
+		}
+	}
+	return false
+}
+
 func (s *Schema) namesRowNearby(c *commit) bool {
-	const maxDistance = 30
 	other := cmp.Or(c.after, c)
 	for n := 0; other != nil && n < maxDistance; n, other = n+1, other.before {
 		if _, isNamed := s.rowNamedBy(c, other); isNamed {

@@ -32,7 +32,7 @@ func placeholder(rowIndex int) string { return fmt.Sprint(placeholderMark, rowIn
 
 func (s *Schema) newScript(c *commit) *Script {
 	script := &Script{
-		name: c.name, eventTable: c.events()[0].Table, idCount: &s.idCount, writer: writer{c.at}, fixtures: fixturesOf(c),
+		name: c.name, eventTable: c.events()[0].Table, idCount: &s.idCount, writer: newWriter(c), fixtures: fixturesOf(c),
 		isRenumbered: map[int]bool{}, hasOutboxRow: c.events()[0].isInOutbox(), isAlone: c.isAlone(),
 	}
 	rows := lists.Keep(c.rows, func(r row) bool { return r.Kind != outboxrow.Truncate })

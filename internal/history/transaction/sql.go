@@ -17,6 +17,23 @@ import (
 type writer struct {
 	// committedAt is when the tests have committed. Each stored time keeps its distance from that moment, so nothing has expired.
 	committedAt time.Time
+	// fakedNow is that moment on a clock of the tests' own, or else the same.
+	fakedNow time.Time
+}
+
+var stampPattern = lazyregexp.New(`(?i)creat|insert|occur`)
+
+// newWriter sees a faked clock in the stamp of a new row.
+func newWriter(c *commit) writer {
+	const longestZoneOffset = 15 * time.Hour // a time without a zone may be local
+	for _, r := range lists.Keep(c.rows, row.Adds) {
+		for _, column := range r.Row {
+			if at, isTime := parseTime(column); isTime && stampPattern.MatchString(column.Name) && at.Sub(c.at).Abs() > longestZoneOffset {
+				return writer{c.at, at}
+			}
+		}
+	}
+	return writer{c.at, c.at}
 }
 
 func isMySQL(t *Table) bool { return t.Dialect == databases.MySQLDialect }
@@ -91,7 +108,11 @@ func parseTime(c outboxrow.Column) (_ time.Time, isTime bool) {
 }
 
 func (w writer) movedTime(t *Table, c outboxrow.Column, at time.Time) string {
-	distance := at.Sub(w.committedAt).Microseconds()
+	now := w.committedAt
+	if at.Sub(w.fakedNow).Abs() < at.Sub(now).Abs() { // the server's defaults still have the real time
+		now = w.fakedNow
+	}
+	distance := at.Sub(now).Microseconds()
 	switch {
 	case isMySQL(t):
 		return fmt.Sprintf("UTC_TIMESTAMP(6) + INTERVAL %d MICROSECOND", distance)

@@ -26,8 +26,9 @@ func shop(dialect databases.Dialect) *transaction.Schema {
 		return &transaction.Table{Table: t, Constraints: constraints, IsPolled: isPolled}
 	}
 	return transaction.NewSchema([]*transaction.Table{
-		table("users", false, "name", "photo"), table("orders", false, "user_id", "ref", "status"), table("audit_events", false, "action"),
+		table("users", false, "name", "photo"), table("orders", false, "user_id", "ref", "status", "created_at", "expires_at"), table("audit_events", false, "action"),
 		table("outbox", true, "type", "payload", "attempts", "event_id", "due_at", "aggregate_id", "name"), table("schema_migrations", false),
+		table("webhook_deliveries", true, "type", "event_id"),
 	})
 }
 
@@ -123,6 +124,17 @@ func TestAnEventGetsAScriptForEachShapeOfItsRow(t *testing.T) {
 	}
 }
 
+func TestAHandlersCopyOfAnEventIsNoVariant(t *testing.T) {
+	const id = "0b9f3c52-6f0e-4c0b-9a57-0d6f1b7c3e11"
+	placed := order + " | insert outbox id[uuid]:'" + id + "' type[text]:'order.placed' payload[jsonb]:'{}'"
+	for eventID, want := range map[string]int{id: 1, strings.Replace(id, "0b", "1c", 1): 2} {
+		found := find(placed, user+" | insert webhook_deliveries id[integer]:1 type[text]:'order.placed' event_id[uuid]:'"+eventID+"'")
+		if len(found.Scripts) != want || found.Scripts[0].EventTable() != "outbox" {
+			t.Errorf("with the event %s: %s", eventID, namesOf(found))
+		}
+	}
+}
+
 func TestOnlyATrialCanTellWhetherAnAuditRowIsAnEvent(t *testing.T) {
 	scripts := find(order+" | insert audit_events id[integer]:1 action[text]:'made'", event("order.placed", "{}")).Scripts
 	if len(scripts) != 2 || scripts[0].HasOutboxRow() || !scripts[1].HasOutboxRow() {
@@ -196,6 +208,17 @@ func TestATimeKeepsItsDistanceFromTheCommit(t *testing.T) {
 	for dialect, want := range map[databases.Dialect]string{databases.PostgresDialect: "now() + 2000000 * ", databases.MySQLDialect: "INTERVAL 2000000 MICROSECOND"} {
 		if got := written(t, transaction.Find([]transaction.Log{log}, nil, shop(dialect)).Scripts[0], ""); !strings.Contains(got, want) {
 			t.Errorf("%s lacks %s", got, want)
+		}
+	}
+}
+
+func TestATimeOfAFakedClockKeepsItsDistanceFromThatClock(t *testing.T) {
+	const stamp = "[timestamp with time zone]:'"
+	due := event("order.placed", "{}") + " due_at" + stamp + "2027-01-10 12:00:02+00'"
+	for createdAt, wantExpiry := range map[string]string{"2026-10-01 00:00:00": "+ 60000000 *", "2027-01-10 12:00:00": "+ -8769540000000 *"} {
+		got := written(t, find(order + " created_at" + stamp + createdAt + "+00' expires_at" + stamp + "2026-10-01 00:01:00+00' | " + due).Scripts[0], "")
+		if !strings.Contains(got, wantExpiry) || !strings.Contains(got, "+ 2000000 *") {
+			t.Errorf("created at %s: %s", createdAt, got)
 		}
 	}
 }

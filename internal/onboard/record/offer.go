@@ -68,10 +68,11 @@ const maxShownRequests = 100
 func (r *Recorder) offerToOwner(ctx context.Context, w *watch.Watcher) error {
 	ctx, end := context.WithCancelCause(ctx)
 	o := &offer{watcher: w, recorder: r, seen: r.last.seen, app: w.Live.Instances.Get(faults.App.Instance(0)), end: end, appStarted: make(chan struct{})}
-	r.last.observed, o.servers.Servers = w.Live, w.Live.NewTestServers()
+	r.last.observed = w.Live
+	o.openServers()
 	w.Live.Instances.OnRefusal(o.supplyWhileWaiting)
 	w.Live.OnExit(func(in *target.Instance) bool {
-		return o.supplyAfterExit(ctx, in) || o.servers.MayHaveEndedProcess(ctx)
+		return o.supplyAfterExit(ctx, in) || o.ownServers().MayHaveEndedProcess(ctx)
 	})
 	w.BeforeRestart(func(hasWaited bool) bool { return o.supplyTopics(ctx, hasWaited) })
 	var waiting sync.WaitGroup

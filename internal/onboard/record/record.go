@@ -174,7 +174,10 @@ func (r *Recorder) Record(ctx context.Context, s *session.Session) (result Resul
 
 // endRequests closes the port, and returns what its clients have done.
 func (r *Recorder) endRequests() (result Result) {
-	result.CommandFailure, result.HasOwnServers = r.commandFailure(), r.hasOwnServers()
+	result.CommandFailure = r.commandFailure()
+	if r.hasOwnServers() {
+		result.Servers = r.kindOfOwnServers()
+	}
 	if result.CommandFailure != "" {
 		r.tell("record", "%s. The requests so far are tested, but no run can pass until it succeeds.", result.CommandFailure)
 	}

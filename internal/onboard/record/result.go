@@ -25,8 +25,8 @@ type Result struct {
 	LearnedFlags, TriedRequests []string
 	// CommandFailure says how the test command has failed, or is "".
 	CommandFailure string
-	// HasOwnServers means that the command has run on servers of its own.
-	HasOwnServers bool
+	// Servers is empty unless the command has run on servers of its own.
+	Servers manifest.TestServers
 	// Exchanges are the owner's requests, with the answers of the last start. They have reached the service at OfferedPort.
 	Exchanges   []har.Exchange
 	OfferedPort int

@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/routes"
 	"github.com/outboxtest/outboxtest/internal/trial/testservers"
 )
@@ -28,6 +29,8 @@ const (
 // commandState outlives a start of the service.
 type commandState struct {
 	shared atomic.Int32
+	// needsEmpty means that the command has failed with the service's tables, where it may have expected a new container.
+	needsEmpty atomic.Bool
 	// tests is nil unless the command has ended on servers of its own.
 	tests atomic.Pointer[routes.Tests]
 }
@@ -42,34 +45,48 @@ func (s *commandState) shareServers() {
 
 // commandServers are those of one start.
 type commandServers struct {
-	*testservers.Servers
+	// current is replaced if the command needs empty ones.
+	current      atomic.Pointer[testservers.Servers]
 	firstRequest sync.Once
 	// wasStoppedAtRequest means that the command was killed before the service got its first request.
 	wasStoppedAtRequest atomic.Bool
+}
+
+func (o *offer) ownServers() *testservers.Servers { return o.servers.current.Load() }
+
+func (o *offer) openServers() {
+	o.servers.current.Store(o.watcher.Live.NewTestServers(o.recorder.kindOfOwnServers()))
+}
+
+func (s *commandState) kindOfOwnServers() manifest.TestServers {
+	if s.needsEmpty.Load() {
+		return manifest.EmptyServers
+	}
+	return manifest.OwnServers
 }
 
 // DialLike implements [capture.Service].
 func (o *offer) DialLike(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
 	state := &o.recorder.commandState
 	if !state.sharesServers() {
-		return o.servers.Dial(ctx, a)
+		return o.ownServers().Dial(ctx, a)
 	}
 	state.shared.Store(int32(hasDialedShared))
-	return o.servers.DialShared(ctx, a, o.watcher.Live.Instances)
+	return o.ownServers().DialShared(ctx, a, o.watcher.Live.Instances)
 }
 
 // admitsRequest lets the command keep its own servers only if its tests have already committed an event there.
 func (o *offer) admitsRequest(ctx context.Context) bool {
 	r := o.recorder
 	o.servers.firstRequest.Do(func() {
-		if !o.servers.IsUsed() {
+		if !o.ownServers().IsUsed() {
 			if r.tests.Load() == nil {
 				r.shareServers()
 			}
 			return
 		}
 		o.withDatabase(ctx, func() {
-			tests, err := routes.ReadTests(context.WithoutCancel(ctx), r.last.observed, o.servers.Servers)
+			tests, err := routes.ReadTests(context.WithoutCancel(ctx), r.last.observed, o.ownServers())
 			if err == nil && len(tests.Scripts) == 0 && !r.sharesServers() {
 				o.servers.wasStoppedAtRequest.Store(true)
 				r.killCommand()
@@ -82,11 +99,11 @@ func (o *offer) admitsRequest(ctx context.Context) bool {
 // readTests follows the end of the command. It reports whether the command has been started again.
 func (o *offer) readTests(ctx context.Context) (isRepeated bool, err error) {
 	r := o.recorder
-	if !o.servers.IsUsed() || r.sharesServers() {
+	if !o.ownServers().IsUsed() || r.sharesServers() {
 		return false, nil
 	}
 	o.reading.Lock()
-	tests, err := routes.ReadTests(context.WithoutCancel(ctx), r.last.observed, o.servers.Servers)
+	tests, err := routes.ReadTests(context.WithoutCancel(ctx), r.last.observed, o.ownServers())
 	o.reading.Unlock()
 	if err != nil {
 		return false, err
@@ -100,34 +117,43 @@ func (o *offer) readTests(ctx context.Context) (isRepeated bool, err error) {
 	case hasFailed && hasRequests:
 		r.shareServers()
 		r.wasDisturbed.Store(true)
+	case hasFailed && len(tests.Scripts) == 0 && o.ownServers().MayReplaceContainer() && !r.needsEmpty.Swap(true):
+		r.tell(service.LabelRetry, "The command has failed with the service's tables, so it runs once more with empty databases, as in a new container.")
+		r.tests.Store(nil)
+		return true, o.repeatCommand(ctx)
 	case hasFailed && len(tests.Scripts) == 0:
 		return true, o.repeatWithSharedServers(ctx, "The command has failed on servers of its own")
 	case len(tests.Scripts) > 0:
 		r.tell("tests", "They have committed %s on servers of their own. The service gets one for each event.", lists.Count(tests.CommitCount, "transaction"))
 	}
-	return false, o.servers.Close(context.WithoutCancel(ctx))
+	return false, o.ownServers().Close(context.WithoutCancel(ctx))
 }
 
 func (o *offer) repeatWithSharedServers(ctx context.Context, why string) error {
 	r := o.recorder
 	r.tell(service.LabelRetry, "%s, so it runs once more with those of the service.", why)
 	r.shareServers()
-	r.forgetCommand()
-	if err := o.servers.Close(context.WithoutCancel(ctx)); err != nil {
+	return o.repeatCommand(ctx)
+}
+
+func (o *offer) repeatCommand(ctx context.Context) error {
+	o.recorder.forgetCommand()
+	if err := o.ownServers().Close(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}
-	return r.invite(ctx)
+	o.openServers()
+	return o.recorder.invite(ctx)
 }
 
 // closeServers lets a command that still needs them begin anew at the next start.
 func (o *offer) closeServers(ctx context.Context) {
 	r := o.recorder
-	if o.servers.IsUsed() && r.tests.Load() == nil && !r.sharesServers() {
+	if o.ownServers().IsUsed() && r.tests.Load() == nil && !r.sharesServers() {
 		r.killCommand()
 		r.proxy.Forget()
 		r.forgetCommand()
 	}
-	_ = o.servers.Close(context.WithoutCancel(ctx)) // the databases go with their server at the latest
+	_ = o.ownServers().Close(context.WithoutCancel(ctx)) // the databases go with their server at the latest
 }
 
 // hasOwnServers reports whether the manifest needs the key requests.servers.

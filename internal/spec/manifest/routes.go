@@ -38,7 +38,12 @@ const (
 	SharedServers TestServers = "shared"
 	// OwnServers are for tests that run the service's code themselves. Their transactions become routes.
 	OwnServers TestServers = "own"
+	// EmptyServers are like those, and their databases lack the service's tables, as in a new container.
+	EmptyServers TestServers = "empty"
 )
+
+// AreOwn is false for the servers of the service.
+func (s TestServers) AreOwn() bool { return s == OwnServers || s == EmptyServers }
 
 // Route is what the manifest says about one kind of request. A run learns each key that is left out.
 type Route struct {
@@ -178,11 +183,11 @@ func checkRequestSource(t Target, f *problemList) {
 		f.add("requests", "write exactly one of run (your test command), file (a stored recording) and send (a list of requests)")
 	case HasPipedApp(t.Manifest):
 		f.add("requests", "the app takes no requests, because it has stdio or sql; leave one of them out")
-	case r.Servers != "" && r.Servers != SharedServers && r.Servers != OwnServers:
-		f.add("requests.servers", "%q is unknown; write %s or %s", r.Servers, SharedServers, OwnServers)
-	case r.Servers == OwnServers && (len(r.Run) == 0 || !t.Isolate):
+	case r.Servers != "" && r.Servers != SharedServers && !r.Servers.AreOwn():
+		f.add("requests.servers", "%q is unknown; write %s, %s or %s", r.Servers, SharedServers, OwnServers, EmptyServers)
+	case r.Servers.AreOwn() && (len(r.Run) == 0 || !t.Isolate):
 		f.add("requests.servers", "only a test command in isolation can have servers of its own; write requests.run and isolate: true, or leave the key out")
-	case len(r.Run) > 0 && r.Port == 0 && r.Servers != OwnServers, r.Port < 0, r.Port > math.MaxUint16:
+	case len(r.Run) > 0 && r.Port == 0 && !r.Servers.AreOwn(), r.Port < 0, r.Port > math.MaxUint16:
 		f.add("requests.port", "write the port to which the requests are sent, from 1 to %d", math.MaxUint16)
 	case len(r.Run) == 0 && r.Dir != "":
 		f.add("requests", "dir belongs to run; leave it out")

@@ -41,7 +41,7 @@ func (f *finder) accountForPass() {
 	}
 	if len(found.Judged)+len(found.Unjudged) == 0 && manifest.HasOnlyRoutes(f.run.Target.Manifest) {
 		found.Doubts = append(found.Doubts, "no request has led to a message, a call or a mail that can be judged")
-		if why := f.tests.WhyUnusable(); why != "" && f.run.Target.Requests.Servers == manifest.OwnServers {
+		if why := f.tests.WhyUnusable(); why != "" && f.run.Target.Requests.Servers.AreOwn() {
 			found.Doubts = append(found.Doubts, why)
 		}
 		for _, name := range slices.Sorted(maps.Keys(f.failureByName)) {

@@ -66,7 +66,7 @@ type tracedTests struct {
 
 func (s source) traceCommand(ctx context.Context, live *trial.Observed) (t tracedTests, err error) {
 	app := s.serviceOf(&Player{live: live})
-	app.servers, app.hasOwnServers = live.NewTestServers(), true
+	app.servers, app.hasOwnServers = live.NewTestServers(s.Requests.Servers), true
 	defer func() { err = errors.Join(err, app.servers.Close(context.WithoutCancel(ctx))) }()
 	if app.trace, err = app.servers.StartTrace(live.OriginsDir()); err == nil {
 		limited, cancel := context.WithTimeout(ctx, longestTracedRun)

@@ -86,7 +86,7 @@ func (s source) playFile(ctx context.Context, app service) error {
 
 func (s source) runCommand(ctx context.Context, app service) error {
 	p := app.player
-	app.servers, app.hasOwnServers = p.live.NewTestServers(), s.Requests.Servers == manifest.OwnServers
+	app.servers, app.hasOwnServers = p.live.NewTestServers(s.Requests.Servers), s.Requests.Servers.AreOwn()
 	p.live.OnExit(func(*target.Instance) bool { return app.servers.MayHaveEndedProcess(ctx) })
 	var tests Tests
 	err := s.awaitCommand(ctx, app)

@@ -20,6 +20,8 @@ import (
 type ownDatabases struct {
 	server database.Server
 	trial  database.Database
+	// beginEmpty means that no database gets those tables.
+	beginEmpty bool
 
 	mu sync.Mutex
 	// byName has the names on the server. all also has the databases that are gone.
@@ -46,8 +48,8 @@ type ownDatabase struct {
 	isCreatedByCommand, isGone, hasGivenTables bool
 }
 
-func newOwnDatabases(s database.Server, trial database.Database) *ownDatabases {
-	return &ownDatabases{server: s, trial: trial, byName: map[string]*ownDatabase{}, byAddress: map[address]*ownDatabase{}}
+func newOwnDatabases(s database.Server, trial database.Database, beginEmpty bool) *ownDatabases {
+	return &ownDatabases{server: s, trial: trial, beginEmpty: beginEmpty, byName: map[string]*ownDatabase{}, byAddress: map[address]*ownDatabase{}}
 }
 
 func (o *ownDatabases) noteFailure(err error) error {
@@ -81,13 +83,16 @@ func (o *ownDatabases) at(ctx context.Context, a address) (*ownDatabase, error) 
 	case given != nil:
 		return given, nil
 	}
-	d := &ownDatabase{name: a.name, hasGivenTables: true}
+	d := &ownDatabase{name: a.name, hasGivenTables: !o.beginEmpty}
 	if named != nil || isOfServer(a.name) {
 		d.name = fmt.Sprintf("tests_%d_%d", a.port, len(o.all))
 	}
 	o.byAddress[a] = d
 	o.add(d)
-	return d, o.trial.CopyAs(ctx, d.name)
+	if err := o.trial.CopyAs(ctx, d.name); err != nil || !o.beginEmpty {
+		return d, err
+	}
+	return d, o.trial.DropObjects(ctx, d.name)
 }
 
 func (o *ownDatabases) add(d *ownDatabase) { o.byName[d.name], o.all = d, append(o.all, d) }

@@ -32,8 +32,8 @@ type Servers struct {
 	databases *ownDatabases
 	traffic   traffic
 
-	isUsed, isClosed, hasDroppedShared atomic.Bool
-	restartCount                       atomic.Int32
+	isUsed, isClosed, hasDroppedShared, hasDialedMappedPort atomic.Bool
+	restartCount                                            atomic.Int32
 
 	mu           sync.Mutex
 	brokerByKind map[brokers.Kind]*ownBroker
@@ -46,16 +46,22 @@ type ownBroker struct {
 	logIn func(net.Conn) io.ReadWriteCloser
 }
 
-// New returns servers whose databases begin with the tables of the trial's. The caller must close them.
-func New(s *stack.Stack, db database.Database, t manifest.Target) *Servers {
+// New returns servers whose databases begin with the tables of the trial's, unless they are to be empty. The caller must close them.
+func New(s *stack.Stack, db database.Database, t manifest.Target, kind manifest.TestServers) *Servers {
 	return &Servers{
-		stack: s, target: t, databases: newOwnDatabases(s.Database, db), brokerByKind: map[brokers.Kind]*ownBroker{},
+		stack: s, target: t, databases: newOwnDatabases(s.Database, db, kind == manifest.EmptyServers), brokerByKind: map[brokers.Kind]*ownBroker{},
 		traffic: traffic{now: db.Now, insertsByTap: map[*tap][]string{}},
 	}
 }
 
 // IsUsed reports whether the command has dialed any of the servers.
 func (s *Servers) IsUsed() bool { return s.isUsed.Load() }
+
+// firstMappedPort is the lowest of those that an engine chooses for a container.
+const firstMappedPort = 32768
+
+// MayReplaceContainer reports whether the command has dialed a database at such a port as Testcontainers gets.
+func (s *Servers) MayReplaceContainer() bool { return s.hasDialedMappedPort.Load() }
 
 // Dial takes an attempt for which [isolate.IsToStore] is true.
 func (s *Servers) Dial(ctx context.Context, a isolate.Attempt) (net.Conn, error) {
@@ -64,6 +70,7 @@ func (s *Servers) Dial(ctx context.Context, a isolate.Attempt) (net.Conn, error)
 	}
 	s.isUsed.Store(true)
 	if a.IsToDatabase() {
+		s.hasDialedMappedPort.CompareAndSwap(false, a.Port >= firstMappedPort)
 		return s.dialDatabase(ctx, a)
 	}
 	b, err := s.brokerFor(ctx, brokers.Kind(a.Protocol))

@@ -42,6 +42,13 @@ def containers() -> None:
         test_loans(db)
 
 
+def unmigrated() -> None:
+    db = library.connect("test", 32771)
+    assert db.run("SELECT count(*) FROM pg_tables WHERE tablename = 'outbox'") == [["0"]], "the new container has tables"
+    db.run(Path("schema.sql").read_text())
+    test_loans(db)
+
+
 def schemas() -> None:
     for name in "test_1", "test_2":
         db = library.connect()
