@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/clock"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
@@ -26,9 +28,11 @@ func (s *system) rewind(ctx context.Context, l *target.Launcher, next *trial, st
 	if err != nil {
 		return err
 	}
+	// A reader of the log would take the restored rows for new ones. One with a cursor may remember a position that the state lacks, and
+	// then fail to store the next, which hides the loss that a stored position would cause.
+	keepsPosition := len(slots) > 0 || next.hasRelayWithCursor()
 	mustStartAnew := func(id faults.Instance) bool {
-		readsLog := len(slots) > 0 && id.Is(target.PublisherRole(l.Target)) // it would take the restored rows for new ones
-		return readsLog || s.mustStartAnew(next, id)
+		return keepsPosition && id.Is(target.PublisherRole(l.Target)) || s.mustStartAnew(next, id)
 	}
 	if err := t.instances.UseOnly(target.InstanceCountByRole(l.Target, next.scenario), mustStartAnew); err != nil {
 		return err
@@ -52,6 +56,13 @@ func (s *system) rewind(ctx context.Context, l *target.Launcher, next *trial, st
 	}
 	s.stateSaver.last = *state
 	return s.endLogs(ctx)
+}
+
+// hasRelayWithCursor is also true of a relay that marks no row of an order, because it must keep its position somewhere.
+func (t *trial) hasRelayWithCursor() bool {
+	b := cmp.Or(t.baseline, &history.Baseline{})
+	hasRelay := slices.ContainsFunc(b.Hops, func(h history.LearnedHop) bool { return h.Kind == history.RelayHop })
+	return b.Cursor != "" || t.route == nil && hasRelay && len(b.Outbox) == 0
 }
 
 // checkNothingIsLeft returns an error if the next trial would meet work that no state has.

@@ -96,7 +96,7 @@ func TestOnlyAStoredMessageIsDueFromAnEarlierCommit(t *testing.T) {
 }
 
 func TestARateLimitOwesNoMessage(t *testing.T) {
-	for table, canFail := range map[string]bool{"rate_limits": false, "audit_log": false, "resets": true} {
+	for table, canFail := range map[string]bool{"rate_limits": false, "audit_log": false, "solid_cache_entries": false, "objectcache": false, "resets": true, "cache_orders": true} {
 		l := lessonOfSteps(rowOf(outboxrow.Insert, table, "2001", "user_id", "1001"), `{"user_id":1001}`)
 		wantEqual(t, table, mustLearn(t, l).CanFail(), canFail)
 	}

@@ -17,7 +17,7 @@ var (
 	amountNamePattern = lazyregexp.New(`(?i)quantity|qty|(^|_)count$|amount|total|price|version|priority|attempt|retries`)
 	keySuffixPattern  = lazyregexp.New(`(?i)[-_]?(uuid|id|pk)$`)
 	// bookkeepingNamePattern matches the tables in which a service notes its requests, whatever they do.
-	bookkeepingNamePattern = lazyregexp.New(`(?i)audit_?(logs?|trail|events|entries)?$|rate_?limit|throttl`)
+	bookkeepingNamePattern = lazyregexp.New(`(?i)audit_?(logs?|trail|events|entries)?$|rate_?limit|throttl|cache(_?(entries|locks|table))?$`)
 	sendingNamePattern     = lazyregexp.New(`(?i)(^|_)sent|publi[sc]|dispatch|receipt`)
 )
 
@@ -69,7 +69,7 @@ func (e event) hasNewSerialOf(w write, all []write) bool {
 	})
 }
 
-// isBookkeepingFor is true for an audit row or a rate limit, unless the event announces that very row.
+// isBookkeepingFor is true for an audit row, a rate limit or an entry of a cache, unless the event announces that very row.
 func (w write) isBookkeepingFor(e event) bool {
 	if !bookkeepingNamePattern.MatchName(w.Table) {
 		return false
