@@ -62,7 +62,8 @@ func (s *system) rewind(ctx context.Context, l *target.Launcher, next *trial, st
 func (t *trial) hasRelayWithCursor() bool {
 	b := cmp.Or(t.baseline, &history.Baseline{})
 	hasRelay := slices.ContainsFunc(b.Hops, func(h history.LearnedHop) bool { return h.Kind == history.RelayHop })
-	return b.Cursor != "" || t.route == nil && hasRelay && len(b.Outbox) == 0
+	marksNoRow := t.route == nil && hasRelay && len(b.Outbox) == 0
+	return b.Cursor != "" || marksNoRow
 }
 
 // checkNothingIsLeft returns an error if the next trial would meet work that no state has.

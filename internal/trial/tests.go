@@ -72,7 +72,8 @@ func (l *Live) polledTables() map[string]bool {
 	isPolled, hasRun := map[string]bool{}, map[history.PollStatement]bool{}
 	for _, x := range history.NewView(l.History()).Exchanges() {
 		poll, mayBePoll := x.Poll()
-		if !mayBePoll || !poll.FoundNothing || poll.Label.Kind() == label.KindDelete || x.Server() != faults.Postgres {
+		looksForRows := mayBePoll && poll.Label.Kind() != label.KindDelete
+		if !looksForRows || !poll.FoundNothing || x.Server() != faults.Postgres {
 			continue
 		}
 		for _, word := range poll.Label.Words() {

@@ -106,7 +106,8 @@ func (w write) mayFollowEvent(e event, writes []write, releasedAt time.Duration)
 		return false
 	}
 	return slices.ContainsFunc(writes, func(earlier write) bool {
-		return earlier.Adds() && earlier.at <= releasedAt && !earlier.mayRecordSending() && slices.Contains(valuesOf(earlier.Change), keyColumnOf(w.Change).Value)
+		isNewRow := earlier.Adds() && earlier.at <= releasedAt
+		return isNewRow && !earlier.mayRecordSending() && slices.Contains(valuesOf(earlier.Change), keyColumnOf(w.Change).Value)
 	})
 }
 

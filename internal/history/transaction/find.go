@@ -122,7 +122,8 @@ func variantsOf(sample *commit, alike []*commit) (variants []*commit) {
 		return !wasKnown && c != sample && len(variants) < maxVariants
 	}
 	all := lists.Keep(append([]*commit{sample}, alike...), func(c *commit) bool {
-		return c.wear == sample.wear && c.isAlone() == sample.isAlone() && (c == sample || !c.handsOnEvent())
+		isAsFresh := c.wear == sample.wear && c.isAlone() == sample.isAlone()
+		return c == sample || isAsFresh && !c.handsOnEvent()
 	})
 	for _, c := range all {
 		if isNew(c, c.words) {
@@ -254,7 +255,8 @@ func (c *commit) handsOnEvent() bool {
 	own := c.events()[0]
 	for n, other := 0, c.before; other != nil && n < maxDistance; n, other = n+1, other.before {
 		isCopied := func(r row) bool {
-			return r.Adds() && r.isInOutbox() && r.table != own.table && isGenerated(r.key().Value) && strings.Contains(own.Text, r.key().Value)
+			isOtherEvent := r.Adds() && r.isInOutbox() && r.table != own.table
+			return isOtherEvent && isGenerated(r.key().Value) && strings.Contains(own.Text, r.key().Value)
 		}
 		if other.name == c.name && slices.ContainsFunc(other.rows, isCopied) {
 			return true

@@ -82,10 +82,14 @@ func (r *Recorder) reviseProposedRelay(did programActivity, hasOtherSender bool)
 // replaceConsumers removes the folder's processes that have turned out to be consumers, if the user has given those. They would take
 // away the messages. It returns why the service is started again, or "".
 func (r *Recorder) replaceConsumers(seen *activity) (why string) {
+	if !r.svc.IsGiven(service.Consumer.Key()) {
+		return ""
+	}
 	var names []string
 	for _, c := range manifest.StartedConsumers(r.svc.Draft.Manifest) {
 		isRelay := slices.ContainsFunc(r.svc.Folder.Relays, hints.Deployed{Proposal: r.svc.ProposedConsumers[c.Key]}.Is)
-		if did := seen.of(c.Key); r.svc.IsGiven(service.Consumer.Key()) && !r.svc.IsGivenConsumer(c.Key) && !isRelay && (did.hasSubscribed || did.hasDeliveries) {
+		takesMessages := seen.of(c.Key).hasSubscribed || seen.of(c.Key).hasDeliveries
+		if takesMessages && !isRelay && !r.svc.IsGivenConsumer(c.Key) {
 			r.svc.LeaveOutProcess(c.Key, service.WhyReplaced)
 			names = append(names, service.FlagName(c.Key))
 		}

@@ -62,10 +62,15 @@ func TestOnlyAProcessWithoutAPartInTheEventsIsLeftOutForItsFailure(t *testing.T)
 	for _, hasDeliveries := range []bool{false, true} {
 		in := draftToRecord(t, "report: python3 s.py report", nil)
 		failed := &watch.Findings{FailedProgram: key, Failure: &diagnosis.Failure{What: "it exited; its log has a key"}, Consumers: map[string]*watch.ConsumerFindings{key: {}}}
+		told := ""
+		in.svc.Tell = func(_, text string) { told += text }
 		in.leaveOutFailedProcess(failed, &activity{byProgram: map[string]programActivity{key: {hasDeliveries: hasDeliveries}}})
 		in.svc.Finish()
 		if m := in.svc.Draft.Manifest; (len(m.Consumers) > 0) != hasDeliveries || strings.HasSuffix(m.NotStarted["report"], ": it exited") == hasDeliveries {
 			t.Errorf("with deliveries %t, the consumers are %v, and not started is %v", hasDeliveries, m.Consumers, m.NotStarted)
+		}
+		if strings.Contains(told, "its log has a key") == hasDeliveries {
+			t.Errorf("with deliveries %t, the user reads %q", hasDeliveries, told)
 		}
 	}
 }

@@ -110,6 +110,7 @@ func (o *offer) readTests(ctx context.Context) (isRepeated bool, err error) {
 	}
 	hasFailed, hasRequests := r.commandFailure() != "", len(r.proxy.Exchanges()) > 0
 	tests.HasFailed = hasFailed
+	hasFailedEarly := hasFailed && len(tests.Scripts) == 0
 	r.tests.Store(&tests)
 	switch {
 	case o.servers.wasStoppedAtRequest.Swap(false):
@@ -117,11 +118,11 @@ func (o *offer) readTests(ctx context.Context) (isRepeated bool, err error) {
 	case hasFailed && hasRequests:
 		r.shareServers()
 		r.wasDisturbed.Store(true)
-	case hasFailed && len(tests.Scripts) == 0 && o.ownServers().MayReplaceContainer() && !r.needsEmpty.Swap(true):
+	case hasFailedEarly && o.ownServers().MayReplaceContainer() && !r.needsEmpty.Swap(true):
 		r.tell(service.LabelRetry, "The command has failed with the service's tables, so it runs once more with empty databases, as in a new container.")
 		r.tests.Store(nil)
 		return true, o.repeatCommand(ctx)
-	case hasFailed && len(tests.Scripts) == 0:
+	case hasFailedEarly:
 		return true, o.repeatWithSharedServers(ctx, "The command has failed on servers of its own")
 	case len(tests.Scripts) > 0:
 		r.tell("tests", "They have committed %s on servers of their own. The service gets one for each event.", lists.Count(tests.CommitCount, "transaction"))

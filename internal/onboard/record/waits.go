@@ -111,7 +111,8 @@ func (o *offer) nameMissingWorkers() {
 	o.recorder.drafting.Lock()
 	holdsJobs := o.recorder.svc.Destination().MayBeCache
 	o.recorder.drafting.Unlock()
-	if count, _ := o.seen.sentTo(faults.Broker); count > 0 && holdsJobs && !o.seen.hasReceiver() && o.player.HasLedToMessage() {
+	count, _ := o.seen.sentTo(faults.Broker)
+	if fillsQueue := count > 0 && holdsJobs && o.player.HasLedToMessage(); fillsQueue && !o.seen.hasReceiver() {
 		o.recorder.tell("missing", "Messages wait in a queue, and no process has taken one. If a worker of yours does, give its command with --consumer.")
 	}
 }

@@ -38,8 +38,8 @@ func NewStackInTests(lines []report.SourceLine, folder string) (s StackInTests) 
 // then says nothing about the service.
 func AreArrangedByTest(a, b StackInTests) bool {
 	isOfTest := func(s StackInTests) bool { return len(s.service) == 0 && s.caller.File != "" }
-	haveCallers := a.caller.File != "" && b.caller.File != ""
-	return isOfTest(a) || isOfTest(b) || haveCallers && a.caller != b.caller
+	haveOwnCalls := a.caller.File != "" && b.caller.File != "" && a.caller != b.caller
+	return isOfTest(a) || isOfTest(b) || haveOwnCalls
 }
 
 // LinesBeside returns the lines that tell this step from the other.

@@ -71,7 +71,8 @@ func (s source) traceCommand(ctx context.Context, live *trial.Observed) (t trace
 	if app.trace, err = app.servers.StartTrace(live.OriginsDir()); err == nil {
 		limited, cancel := context.WithTimeout(ctx, longestTracedRun)
 		defer cancel()
-		if err = s.awaitCommand(limited, app); limited.Err() != nil {
+		err = s.awaitCommand(limited, app)
+		if limited.Err() != nil {
 			err = ctx.Err()
 		}
 	}

@@ -27,10 +27,13 @@ func TestGoRunsAPassedTestAgain(t *testing.T) {
 		}
 		return strings.Contains(string(output), "(cached)")
 	}
-	if isCached(withoutCachedResults(nil)) || isCached(withoutCachedResults(nil)) {
-		t.Error("a test command has got a cached result")
+	for range 2 {
+		if isCached(withoutCachedResults(nil)) {
+			t.Error("a test command has got a cached result")
+		}
 	}
-	if isCached(nil); !isCached(nil) {
+	isCached(nil)
+	if !isCached(nil) {
 		t.Error("Go caches no result here, so this test shows nothing")
 	}
 }

@@ -116,7 +116,8 @@ func (t *Trace) followTransactions(clientPort int, now func() time.Time) func(fr
 		for table, first := range writes {
 			c.firstWriteByTable[table] = first
 		}
-		if writes = c.firstWriteByTable; e.TransactionOutcome == "" && e.InTransaction {
+		writes = c.firstWriteByTable
+		if e.TransactionOutcome == "" && e.InTransaction {
 			return
 		}
 		if e.TransactionOutcome == history.EndedCommit {
