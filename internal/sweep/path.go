@@ -19,7 +19,7 @@ func (r *Run) Path() ([]report.Hop, []report.PathStep) {
 	})
 	rec, _ := r.Recorder.recordingOfRun(plan.RunStepwise)
 	hops, steps := r.hopsOf(rec).Describe(exercised)
-	if lead := r.routes.lead; lead != nil && isTransaction(lead) && len(hops) > 0 { // the harness has taken the first hop itself
+	if lead := r.routes.lead; lead != nil && lead.IsTransaction() && len(hops) > 0 { // the harness has taken the first hop itself
 		return hops[1:], slices.DeleteFunc(steps, func(s report.PathStep) bool { return s.Hop == hops[0].Name })
 	}
 	return hops, steps

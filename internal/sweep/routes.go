@@ -179,7 +179,7 @@ func (r *Run) runsOf(route *trial.Route) []plan.Run {
 func shapeOf(r *trial.Route) plan.RouteShape {
 	hasOutputsToJudge := len(r.Outputs) > 0 && (r.CanFail() || r.FailsWithoutFault())
 	return plan.RouteShape{
-		Name: r.Name, IsTransaction: isTransaction(r), HasOutputs: hasOutputsToJudge || r.HasUndoneOutboxRow, Key: r.KeyKind(),
+		Name: r.Name, IsTransaction: r.IsTransaction(), HasOutputs: hasOutputsToJudge || r.HasUndoneOutboxRow, Key: r.KeyKind(),
 		IsBatch: r.Name == route.NameOfBatch, IsNumbered: r.Ordering.IsNumbered, HasSeveralSubjects: r.HasSeveralSubjects(),
 		HasCalls: r.Resend.HasCalls(), HasAmount: r.Resend.HasAmount(), NeedsRetry: r.NeedsRetry(), MayKeepRolledBack: r.Resend.MayKeepRolledBack(),
 	}
@@ -325,7 +325,7 @@ func (r *Run) addRoutes(out *report.Result) {
 func (r *Run) lineOf(route *trial.Route) report.Route {
 	entry := route.Entry()
 	line := report.Route{Name: route.Name, Decides: entry.Decides, Owes: entry.Owes, Once: entry.Once, Key: route.KeyKind(), LeftOut: route.LeftOut}
-	line.IsTransaction, line.Line = isTransaction(route), r.routes.LineByRoute[route.Name]
+	line.IsTransaction, line.Line = route.IsTransaction(), r.routes.LineByRoute[route.Name]
 	for _, run := range r.runsOf(route) {
 		line.WhyUnjudged = cmp.Or(line.WhyUnjudged, r.whyLeftOut(run.Name))
 		if _, isRecorded := r.Recorder.recordingOfRun(run.Name); isRecorded && run.Scenario.Races() {

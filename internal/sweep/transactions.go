@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -18,7 +17,7 @@ func (r *Run) addWarningsOfTests(out *report.Result) {
 		for _, v := range warnings {
 			out.Why = append(out.Why, report.ViolationTitle(v))
 		}
-		if slices.ContainsFunc(r.routes.Judged, isTransaction) {
+		if slices.ContainsFunc(r.routes.Judged, (*trial.Route).IsTransaction) {
 			out.Why = append(out.Why, "the manifest claims "+properties.EventInTransaction+", which only a request can show of its route")
 		}
 		return
@@ -33,4 +32,3 @@ func (r *Run) addWarningsOfTests(out *report.Result) {
 	p.Verdict, p.Warning, p.Violations = properties.Fail, true, append(p.Violations, warnings...)
 }
 
-func isTransaction(r *trial.Route) bool { return r.Request.Kind() == manifest.RequestTransaction }

@@ -131,3 +131,6 @@ func (j *Job) ObserveRequestsWith(ctx context.Context, options Options, use Obse
 	})
 	return err
 }
+
+// IsTransaction reports whether the route commits what the tests have committed, so that the app gets no request.
+func (r *Route) IsTransaction() bool { return r.Request.Kind() == manifest.RequestTransaction }

@@ -45,16 +45,21 @@ type Findings struct {
 // Split is an event whose row has always been committed by itself, next to the change that it is about.
 type Split struct {
 	// Route is the name of the event's script.
-	Route, Outbox, Change, ChangedTable string
+	Route, Outbox string
+	// ChangeKind and ChangedTable are those of the change that the event names.
+	ChangeKind, ChangedTable string
 	// EventAt and ChangeAt are the times of one such pair of commits.
 	EventAt, ChangeAt time.Time
 	// IsEventFirst means that the change has followed.
 	IsEventFirst bool
 }
 
+// Change is such as "insert orders".
+func (s Split) Change() string { return s.ChangeKind + " " + s.ChangedTable }
+
 func (s Split) String() string {
 	order := map[bool]string{false: "after", true: "before"}[s.IsEventFirst]
-	return fmt.Sprintf("in your tests, its row in %s always commits by itself, right %s the %s that it names", s.Outbox, order, s.Change)
+	return fmt.Sprintf("in your tests, its row in %s always commits by itself, right %s the %s that it names", s.Outbox, order, s.Change())
 }
 
 // commit is a transaction with its place in a log.
@@ -69,6 +74,8 @@ type commit struct {
 	kind string
 	// wear grows with the signs that a relay has had its events already.
 	wear int
+	// handsOnEvent is the result of [commit.copiesEarlierEvent].
+	handsOnEvent bool
 	// words, fields and emptyCount are the results of [route.ShapeOf] for its events.
 	words, fields string
 	emptyCount    int
@@ -123,7 +130,7 @@ func variantsOf(sample *commit, alike []*commit) (variants []*commit) {
 	}
 	all := lists.Keep(append([]*commit{sample}, alike...), func(c *commit) bool {
 		isAsFresh := c.wear == sample.wear && c.isAlone() == sample.isAlone()
-		return c == sample || isAsFresh && !c.handsOnEvent()
+		return c == sample || isAsFresh && !c.handsOnEvent
 	})
 	for _, c := range all {
 		if isNew(c, c.words) {
@@ -189,6 +196,7 @@ func (c *commit) describe() {
 	if len(types) > 0 {
 		sorted := slices.Sorted(maps.Keys(types))
 		c.name = NamePrefix + strings.Join(sorted[:min(len(sorted), maxTypes)], ", ")
+		c.handsOnEvent = c.copiesEarlierEvent()
 	}
 	c.kind = fmt.Sprint(c.name, slices.Sorted(maps.Keys(kinds)))
 }
@@ -232,7 +240,10 @@ func (c *commit) isAlone() bool { return len(lists.Keep(c.rows, row.isInOutbox))
 // bestOf prefers what the service's own code is likeliest to have committed: a new event with its change, of the commonest kind.
 func bestOf(alike []*commit, countByKind map[string]int) *commit {
 	return slices.MinFunc(alike, func(a, b *commit) int {
-		return cmp.Or(a.wear-b.wear, lists.TrueFirst(!a.handsOnEvent(), !b.handsOnEvent()), lists.TrueFirst(!a.isAlone(), !b.isAlone()), countByKind[b.kind]-countByKind[a.kind], a.emptyCount-b.emptyCount)
+		return cmp.Or(
+			a.wear-b.wear, lists.TrueFirst(!a.handsOnEvent, !b.handsOnEvent), lists.TrueFirst(!a.isAlone(), !b.isAlone()),
+			countByKind[b.kind]-countByKind[a.kind], a.emptyCount-b.emptyCount,
+		)
 	})
 }
 
@@ -249,9 +260,9 @@ func (c *commit) isFixture(samples []*commit, isAboutRow map[*commit]bool) bool 
 // maxDistance is how many commits the fixtures of one test may take.
 const maxDistance = 30
 
-// handsOnEvent is true of a handler's commit that copies an earlier event into another table, such as one of deliveries. The real handler
+// copiesEarlierEvent is true of a handler's commit that copies an earlier event into another table, such as one of deliveries. The real handler
 // does that in the route of the event, and no script has the earlier row.
-func (c *commit) handsOnEvent() bool {
+func (c *commit) copiesEarlierEvent() bool {
 	own := c.events()[0]
 	for n, other := 0, c.before; other != nil && n < maxDistance; n, other = n+1, other.before {
 		isCopied := func(r row) bool {
@@ -290,28 +301,39 @@ func (s *Schema) rowNamedBy(c, other *commit) (_ row, isNamed bool) {
 // splitOf takes all commits of one event. A test's fixtures are committed without the event too, so they are no split.
 func (s *Schema) splitOf(alike []*commit, countByKind map[string]int) (_ Split, isSplit bool) {
 	for _, isEventFirst := range []bool{false, true} {
-		var named row
-		var neighbour *commit
+		var splits []Split
 		countOfNeighbours := map[string]int{}
-		isBesideChange := func(c *commit) (isNamed bool) {
-			neighbour = map[bool]*commit{false: c.before, true: c.after}[isEventFirst]
-			if !c.isAlone() || neighbour == nil || neighbour.name != "" {
-				return false
+		for _, c := range alike {
+			if split, isBeside := s.splitBeside(c, isEventFirst); isBeside {
+				splits = append(splits, split)
+				countOfNeighbours[c.neighbour(isEventFirst).kind]++
 			}
-			countOfNeighbours[neighbour.kind]++
-			named, isNamed = s.rowNamedBy(c, neighbour)
-			return isNamed && (named.Adds() || !isEventFirst)
 		}
-		if len(lists.Keep(alike, isBesideChange)) < len(alike) {
-			continue
-		}
-		if !slices.ContainsFunc(slices.Collect(maps.Keys(countOfNeighbours)), func(kind string) bool { return countOfNeighbours[kind] != countByKind[kind] }) {
-			last := alike[len(alike)-1]
-			return Split{
-				Route: last.name, Outbox: last.events()[0].Table, Change: named.Kind + " " + named.Table, ChangedTable: named.Table,
-				EventAt: last.at, ChangeAt: neighbour.at, IsEventFirst: isEventFirst,
-			}, true
+		maps.DeleteFunc(countOfNeighbours, func(kind string, count int) bool { return count == countByKind[kind] })
+		if len(splits) == len(alike) && len(countOfNeighbours) == 0 {
+			return splits[len(splits)-1], true
 		}
 	}
 	return Split{}, false
+}
+
+// neighbour may return nil.
+func (c *commit) neighbour(isLater bool) *commit {
+	if isLater {
+		return c.after
+	}
+	return c.before
+}
+
+// splitBeside looks for the change that an event names in the commit next to it.
+func (s *Schema) splitBeside(c *commit, isEventFirst bool) (_ Split, isFound bool) {
+	neighbour := c.neighbour(isEventFirst)
+	if !c.isAlone() || neighbour == nil || neighbour.name != "" {
+		return Split{}, false
+	}
+	named, isNamed := s.rowNamedBy(c, neighbour)
+	return Split{
+		Route: c.name, Outbox: c.events()[0].Table, ChangeKind: named.Kind, ChangedTable: named.Table,
+		EventAt: c.at, ChangeAt: neighbour.at, IsEventFirst: isEventFirst,
+	}, isNamed && (named.Adds() || !isEventFirst)
 }

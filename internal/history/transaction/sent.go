@@ -15,7 +15,7 @@ import (
 type Sent struct {
 	manifest.Message
 	At time.Time
-	// OpenInserts has the tables into which an open transaction had inserted by then.
+	// OpenInserts has the tables, without their schemas, into which an open transaction had inserted by then.
 	OpenInserts []string
 }
 
@@ -51,7 +51,7 @@ func (s *Schema) openInsertNamedBy(m Sent, eventType string, commits []*commit) 
 	next, _ := slices.BinarySearchFunc(commits, m.At, func(c *commit, at time.Time) int { return c.at.Compare(at) })
 	for _, table := range m.OpenInserts {
 		isInsert := func(r row) bool {
-			return r.Adds() && strings.EqualFold(r.Table, table[strings.LastIndexByte(table, '.')+1:])
+			return r.Adds() && strings.EqualFold(r.Table, table)
 		}
 		i := slices.IndexFunc(commits[next:], func(c *commit) bool { return slices.ContainsFunc(c.rows, isInsert) })
 		if i < 0 || slices.ContainsFunc(commits[next+i].rows, row.isInOutbox) {

@@ -21,14 +21,22 @@ type writer struct {
 	fakedNow time.Time
 }
 
-var stampPattern = lazyregexp.New(`(?i)creat|insert|occur`)
+var (
+	stampPattern      = lazyregexp.New(`(?i)creat|insert`)
+	eventStampPattern = lazyregexp.New(`(?i)occur`)
+)
+
+// isStamp reports whether the column says when the row was made. When a booking or a payment occurred is a date that a test may choose.
+func (r row) isStamp(c outboxrow.Column) bool {
+	return stampPattern.MatchString(c.Name) || r.isInOutbox() && eventStampPattern.MatchString(c.Name)
+}
 
 // newWriter sees a faked clock in the stamp of a new row.
 func newWriter(c *commit) writer {
 	const longestZoneOffset = 15 * time.Hour // a time without a zone may be local
 	for _, r := range lists.Keep(c.rows, row.Adds) {
 		for _, column := range r.Row {
-			if at, isTime := parseTime(column); isTime && stampPattern.MatchString(column.Name) && at.Sub(c.at).Abs() > longestZoneOffset {
+			if at, isTime := parseTime(column); isTime && r.isStamp(column) && at.Sub(c.at).Abs() > longestZoneOffset {
 				return writer{c.at, at}
 			}
 		}

@@ -26,7 +26,7 @@ func shop(dialect databases.Dialect) *transaction.Schema {
 		return &transaction.Table{Table: t, Constraints: constraints, IsPolled: isPolled}
 	}
 	return transaction.NewSchema([]*transaction.Table{
-		table("users", false, "name", "photo"), table("orders", false, "user_id", "ref", "status", "created_at", "expires_at"), table("audit_events", false, "action"),
+		table("users", false, "name", "photo"), table("orders", false, "user_id", "ref", "status", "created_at", "occurred_at", "expires_at"), table("audit_events", false, "action"),
 		table("outbox", true, "type", "payload", "attempts", "event_id", "due_at", "aggregate_id", "name"), table("schema_migrations", false),
 		table("webhook_deliveries", true, "type", "event_id"),
 	})
@@ -219,6 +219,16 @@ func TestATimeOfAFakedClockKeepsItsDistanceFromThatClock(t *testing.T) {
 		got := written(t, find(order + " created_at" + stamp + createdAt + "+00' expires_at" + stamp + "2026-10-01 00:01:00+00' | " + due).Scripts[0], "")
 		if !strings.Contains(got, wantExpiry) || !strings.Contains(got, "+ 2000000 *") {
 			t.Errorf("created at %s: %s", createdAt, got)
+		}
+	}
+}
+
+func TestABackdatedBusinessDateStaysInThePast(t *testing.T) {
+	const occurred, fortyDaysAgo = " occurred_at[timestamp with time zone]:'2026-12-01 12:00:00+00'", "+ -3456000000000 *"
+	placed := event("order.placed", "{}")
+	for commit, staysInPast := range map[string]bool{order + occurred + " | " + placed: true, order + " | " + placed + occurred: false} {
+		if got := written(t, find(commit).Scripts[0], ""); strings.Contains(got, fortyDaysAgo) != staysInPast {
+			t.Errorf("%s: %s", commit, got)
 		}
 	}
 }

@@ -87,9 +87,8 @@ func (r *Recorder) replaceConsumers(seen *activity) (why string) {
 	}
 	var names []string
 	for _, c := range manifest.StartedConsumers(r.svc.Draft.Manifest) {
-		isRelay := slices.ContainsFunc(r.svc.Folder.Relays, hints.Deployed{Proposal: r.svc.ProposedConsumers[c.Key]}.Is)
 		takesMessages := seen.of(c.Key).hasSubscribed || seen.of(c.Key).hasDeliveries
-		if takesMessages && !isRelay && !r.svc.IsGivenConsumer(c.Key) {
+		if takesMessages && !r.isNamedAsRelay(c.Key) && !r.svc.IsGivenConsumer(c.Key) {
 			r.svc.LeaveOutProcess(c.Key, service.WhyReplaced)
 			names = append(names, service.FlagName(c.Key))
 		}
@@ -100,14 +99,17 @@ func (r *Recorder) replaceConsumers(seen *activity) (why string) {
 	return "--consumer takes the place of " + strings.Join(names, " and ") + "."
 }
 
+func (r *Recorder) isNamedAsRelay(consumerKey string) bool {
+	return slices.ContainsFunc(r.svc.Folder.Relays, hints.Deployed{Proposal: r.svc.ProposedConsumers[consumerKey]}.Is)
+}
+
 // moveFinishedProcess finds another place for a process that has exited with status 0, which a consumer must not do.
 func (r *Recorder) moveFinishedProcess(key string, seen *activity) (why string) {
 	for _, c := range manifest.StartedConsumers(r.svc.Draft.Manifest) {
 		if c.Key != key || !seen.of(key).hasFinished || r.staysConsumer(c, seen) {
 			continue
 		}
-		isNamedAsRelay := slices.ContainsFunc(r.svc.Folder.Relays, hints.Deployed{Proposal: r.svc.ProposedConsumers[key]}.Is)
-		becomesRelay := r.svc.LacksRelayProcess() && (isNamedAsRelay || r.svc.IsGivenConsumer(key))
+		becomesRelay := r.svc.LacksRelayProcess() && (r.isNamedAsRelay(key) || r.svc.IsGivenConsumer(key))
 		r.svc.MoveConsumer(c, becomesRelay)
 		if becomesRelay {
 			r.svc.AssumePeriod()

@@ -38,7 +38,7 @@ func withLinesOfTests(ctx context.Context, s *session.Session, r *sweep.Run, fou
 		}
 		return found
 	}
-	hasTransaction := slices.ContainsFunc(found.Judged, func(x *trial.Route) bool { return x.Request.Kind() == manifest.RequestTransaction })
+	hasTransaction := slices.ContainsFunc(found.Judged, (*trial.Route).IsTransaction)
 	if isWhole := !r.Options.Quick && len(r.Options.Incidents) == 0; len(found.WarningsOfTests) == 0 && (!isWhole || !hasTransaction) {
 		return found
 	}
@@ -95,8 +95,8 @@ func (t tracedTests) stackOf(lines []callsite.Line) places.StackInTests {
 func (t tracedTests) addLinesTo(found *sweep.Routes) {
 	found.LineByRoute = t.linesOfEvents()
 	for _, split := range t.Splits {
-		change := t.stepOfCommit(split.ChangeAt, split.ChangedTable, split.Change)
-		stack := t.stackOf(t.trace.StacksOfCommit(t.project, split.EventAt, split.Outbox).Write)
+		change := t.stepOfCommit(split.ChangeAt, split.ChangedTable, split.Change())
+		stack := t.stackOf(t.trace.StackOfWrite(t.project, split.EventAt, split.Outbox))
 		event := step{report.Place{Action: "stored", Statement: "insert " + split.Outbox}, stack}
 		if split.IsEventFirst {
 			change, event = event, change
@@ -116,7 +116,7 @@ type step struct {
 }
 
 func (t tracedTests) stepOfCommit(at time.Time, table, change string) step {
-	return step{report.Place{Action: "committed", Statement: "commit of " + change}, t.stackOf(t.trace.StacksOfCommit(t.project, at, table).Commit)}
+	return step{report.Place{Action: "committed", Statement: "commit of " + change}, t.stackOf(t.trace.StackOfCommit(t.project, at, table))}
 }
 
 func addPlaces(found *sweep.Routes, warning report.Violation, first, second step) {
@@ -138,7 +138,7 @@ func (t tracedTests) linesOfEvents() map[string]*report.SourceLine {
 	for _, script := range t.Scripts {
 		if !slices.Contains(names, script.Name()) {
 			names = append(names, script.Name())
-			stacks = append(stacks, t.stackOf(t.trace.StacksOfCommit(t.project, script.CommittedAt(), script.EventTable()).Write))
+			stacks = append(stacks, t.stackOf(t.trace.StackOfWrite(t.project, script.CommittedAt(), script.EventTable())))
 		}
 	}
 	lineByName := map[string]*report.SourceLine{}

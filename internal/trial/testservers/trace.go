@@ -137,26 +137,40 @@ func bareName(table string) string {
 	return strings.ToLower(table[strings.LastIndexByte(table, '.')+1:])
 }
 
-// Stacks has the lines of a commit, and of its first statement that writes a certain table. Each is nil unless it is certain.
-type Stacks struct{ Write, Commit []callsite.Line }
-
-// StacksOfCommit takes the time that the database's log has for a commit. It needs [Trace.End].
-func (t *Trace) StacksOfCommit(p *callsite.Project, at time.Time, table string) (s Stacks) {
+// StackOfCommit takes the time that the database's log has for a commit, and a table that it has written. It needs [Trace.End].
+func (t *Trace) StackOfCommit(p *callsite.Project, at time.Time, table string) []callsite.Line {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if c := t.commitAt(at, table); c != nil {
+		return t.Lines(p, c.request)
+	}
+	return nil
+}
+
+// StackOfWrite is [Trace.StackOfCommit] for the first statement of that commit which writes the table.
+func (t *Trace) StackOfWrite(p *callsite.Project, at time.Time, table string) []callsite.Line {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	c := t.commitAt(at, table)
+	if c == nil {
+		return nil
+	}
+	if write, isSeen := c.firstWriteByTable[bareName(table)]; isSeen {
+		return t.Lines(p, write)
+	}
+	return t.Lines(p, c.request) // a trigger or a function has written the row
+}
+
+// commitAt returns nil unless it is certain.
+func (t *Trace) commitAt(at time.Time, table string) *tracedCommit {
 	candidates := lists.Keep(t.commits, func(c *tracedCommit) bool { return !at.Before(c.askedAt) && !at.After(c.answeredAt) })
 	if len(candidates) > 1 {
 		candidates = slices.DeleteFunc(candidates, func(c *tracedCommit) bool { return c.firstWriteByTable[bareName(table)].Kind == "" })
 	}
 	if len(candidates) != 1 {
-		return s
+		return nil
 	}
-	s.Commit = t.Lines(p, candidates[0].request)
-	s.Write = s.Commit // a trigger or a function has written the row
-	if write, isSeen := candidates[0].firstWriteByTable[bareName(table)]; isSeen {
-		s.Write = t.Lines(p, write)
-	}
-	return s
+	return candidates[0]
 }
 
 // StackOfMessage takes the time of a message of [Servers.Seen]. It needs [Trace.End].

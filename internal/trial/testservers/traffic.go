@@ -128,7 +128,7 @@ func (t *traffic) tapBroker(codec frame.Conversation, clientPort int) *tap {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		for _, tables := range t.insertsByTap {
-			sent.OpenInserts = append(sent.OpenInserts, tables...)
+			sent.OpenInserts = append(sent.OpenInserts, lists.Map(tables, bareName)...)
 		}
 		if len(t.sent) < maxMessages {
 			t.sent = append(t.sent, sent)
