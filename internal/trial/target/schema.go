@@ -113,7 +113,7 @@ func (step *schemaStep) migrate(ctx context.Context, database, logs string, serv
 	}
 	s := proc.Spec{
 		Name: "schema.run", Dir: l.Target.CommandDir(c), Guard: l.Guard, Secrets: l.secretsWith(a),
-		Env:     append(environmentWithoutHarnessVars(), manifest.DatabaseEnvironment(a.Database)...),
+		Env:     append(l.inheritedEnvironment(l.Target.CommandDir(c)), manifest.DatabaseEnvironment(a.Database)...),
 		LogPath: filepath.Join(logs, "migration.log"),
 	}
 	if image != nil {

@@ -57,7 +57,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	*s = proc.Spec{
 		Name: in.ID.String(), Dir: l.Target.WorkDir(p), LogPath: filepath.Join(logsDir, in.ID.String()+".log"),
 		PipeStdin: usesStdio, PipeStdout: usesStdio, Guard: l.Guard, Secrets: l.secretsWith(a),
-		Env: append(environmentWithoutHarnessVars(), manifest.Environment(a)...),
+		Env: append(l.inheritedEnvironment(l.Target.WorkDir(p)), manifest.Environment(a)...),
 	}
 	s.Env = append(s.Env, ownPIDFile(*s)...)
 	if in.image != nil {
@@ -212,6 +212,16 @@ func expandCommand(s *proc.Spec, argsKey string, args []string, envKey string, e
 // process may have set.
 func environmentWithoutHarnessVars() []string {
 	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "OUTBOXTEST_") })
+}
+
+// inheritedEnvironment lets Python keep its compiled modules in an overlay. Images for CI often forbid that, and each start then takes
+// about three times as long.
+func (l *Launcher) inheritedEnvironment(workDir string) []string {
+	env := environmentWithoutHarnessVars()
+	if o := l.Files.overlays; o == nil || !slices.ContainsFunc(realPaths(workDir), func(dir string) bool { return isBelowAny(dir+"/.", o.Overlaid) }) {
+		return env
+	}
+	return slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, "PYTHONDONTWRITEBYTECODE=") })
 }
 
 // instanceFiles holds the files that the manifest defines for one instance.

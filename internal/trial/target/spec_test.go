@@ -3,10 +3,12 @@ package target
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
@@ -70,6 +72,18 @@ func TestOnlyARackApplicationGetsItsOwnPIDFile(t *testing.T) {
 		}
 		if got := strings.Join(ownPIDFile(proc.Spec{Dir: dir, LogPath: "/logs/app.1.log"}), " "); got != want {
 			t.Errorf("beside %s, got %q", file, got)
+		}
+	}
+}
+
+func TestPythonKeepsItsBytecodeOnlyInAnOverlay(t *testing.T) {
+	t.Setenv("PYTHONDONTWRITEBYTECODE", "1")
+	overlaid, other := realPaths(t.TempDir())[0], t.TempDir()
+	l := &Launcher{}
+	l.Files.overlays = &overlays{Folders: isolate.Folders{Overlaid: []string{overlaid}}}
+	for dir, isForbidden := range map[string]bool{overlaid: false, other: true} {
+		if got := slices.Contains(l.inheritedEnvironment(dir), "PYTHONDONTWRITEBYTECODE=1"); got != isForbidden {
+			t.Errorf("in %s, the variable is set: %v", dir, got)
 		}
 	}
 }
