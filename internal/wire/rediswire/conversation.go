@@ -136,10 +136,17 @@ func (c *Conversation) readSetting(command Command) {
 // Pace implements [frame.Pacer]. A client gives a blocking command only a little more time than it has given the server.
 func (c *Conversation) Pace() frame.Pace {
 	const shortestClientTimeout = time.Second
-	if len(c.unanswered) > 0 {
+	if len(c.unanswered) > 0 && !c.unanswered[0].command.isPollOfCelery() {
 		if limit, _ := c.unanswered[0].command.blockingTime(); limit > 0 {
 			return frame.Pace{MaxQuiet: max(limit, shortestClientTimeout)}
 		}
 	}
 	return frame.Pace{}
+}
+
+// isPollOfCelery goes by the mark with which Celery names the priorities of a queue. Its worker asks for only a second, and then waits
+// for the socket without any timeout. With steps of a second, each long wait would need thousands of them.
+func (c Command) isPollOfCelery() bool {
+	const priorityMark = "\x06\x16"
+	return c.Name() == "brpop" && len(c) > 2 && strings.Contains(c.Arg(len(c)-2), priorityMark)
 }

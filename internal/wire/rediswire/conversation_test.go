@@ -90,7 +90,10 @@ func TestEachPublishOfAPipelineGetsItsOwnReply(t *testing.T) {
 }
 
 func TestASkipEndsWithABlockingCommand(t *testing.T) {
-	for command, want := range map[string]time.Duration{"BRPOP q 5": 5 * time.Second, "XREAD BLOCK 3000 STREAMS s $": 3 * time.Second, "BRPOP q 0": 0, "GET 5": 0} {
+	for command, want := range map[string]time.Duration{
+		"BRPOP q 5": 5 * time.Second, "XREAD BLOCK 3000 STREAMS s $": 3 * time.Second, "BRPOP q 0": 0, "GET 5": 0,
+		"BRPOP high low 1": time.Second, "BRPOP high low high\x06\x163 low\x06\x163 1": 0,
+	} {
 		c := New(pushesOnly{})
 		if _, err := c.Read(frame.FromClient, encode(command)); err != nil || c.Pace().MaxQuiet != want {
 			t.Errorf("%s: %v, %v", command, c.Pace().MaxQuiet, err)
