@@ -35,7 +35,7 @@ func TestADumpCarriesADatabaseToAnotherServer(t *testing.T) {
 	if err := source.CreateLoginNames(ctx, "shop", "orders"); err != nil {
 		t.Fatal(err)
 	}
-	onSource(`ALTER TABLE position OWNER TO shop`)
+	onSource(`ALTER TABLE position OWNER TO shop; GRANT SELECT ON position TO postgres`)
 	dump, err := source.Dump(ctx, sourceDB.name, path)
 	if err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 //
 // A trigger on the target's table inserts a row into a table that belongs to the harness. The harness's table has
 // a second trigger, which does the waiting. The second trigger is deferred, so it runs after all the target's
-// triggers, even if the target used SET CONSTRAINTS.
+// triggers, even if the target used SET CONSTRAINTS. Both also fire in a transaction of the tests, which is written with other triggers off.
 //
 // The waiting trigger and the harness communicate through advisory locks that have two keys. The first key is
 // always gateLockKey. The harness holds the lock with the second key 0 while transactions must wait. Each waiting
@@ -44,9 +44,11 @@ const (
 			CREATE UNLOGGED TABLE outboxtest_gate.queued ();
 			CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER INSERT ON outboxtest_gate.queued
 				INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outboxtest_gate.wait();
+			ALTER TABLE outboxtest_gate.queued ENABLE ALWAYS TRIGGER outboxtest_gate;
 		EXCEPTION WHEN duplicate_table THEN END $$;`
 	createGateTriggersSQL = tableAndChildTablesSQL + `SELECT coalesce(string_agg(format('CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER %s ON %s
-			INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outboxtest_gate.queue()', $2::text, oid::regclass), ';'), '')
+			INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outboxtest_gate.queue();
+			ALTER TABLE ONLY %2$s ENABLE ALWAYS TRIGGER outboxtest_gate', $2::text, oid::regclass), ';'), '')
 		FROM family JOIN pg_class USING (oid)
 		WHERE relkind = 'r' AND oid NOT IN (SELECT tgrelid FROM pg_trigger WHERE tgname = 'outboxtest_gate')`
 )

@@ -39,11 +39,13 @@ type loginNames struct {
 }
 
 // CreateLoginNames creates a role and an empty database with the names that an isolated program logs in with. Its login
-// leads to the trial's database instead, but its migrations may say OWNER TO the role, or GRANT ON the database. An
-// external server is not changed.
+// leads to the trial's database instead, but its migrations may say OWNER TO the role, or GRANT ON the database. They may also
+// name the role postgres, which nearly every server has. An external server is not changed.
 func (p *Server) CreateLoginNames(ctx context.Context, user, database string) error {
 	var statements []string
-	for _, wanted := range []struct{ name, statement string }{{user, "CREATE ROLE %s SUPERUSER NOLOGIN"}, {database, "CREATE DATABASE %s TEMPLATE template0" + p.copyStrategy()}} {
+	const createRole, usualSuperuser = "CREATE ROLE %s SUPERUSER NOLOGIN", "postgres"
+	createDatabase := "CREATE DATABASE %s TEMPLATE template0" + p.copyStrategy()
+	for _, wanted := range []struct{ name, statement string }{{user, createRole}, {usualSuperuser, createRole}, {database, createDatabase}} {
 		if p.IsManaged() && wanted.name != "" && !strings.HasPrefix(wanted.name, server.NamePrefix) {
 			statements = append(statements, fmt.Sprintf(wanted.statement, quoteName(wanted.name)))
 		}

@@ -150,6 +150,9 @@ func testRightsOfMigration(t *testing.T, p *Server) {
 		t.Fatal(err)
 	}
 	gate.AllowAllCommits()
+	if got := ask(t, db, "migrator", "SELECT string_agg(tgenabled::text, '') FROM pg_trigger WHERE tgname = 'outboxtest_gate'"); got != "AA" {
+		t.Errorf("a transaction that turns triggers off would pass the gate: %q", got)
+	}
 	if err := db.PrepareFailover(t.Context()); err != nil {
 		t.Fatal(err)
 	}
