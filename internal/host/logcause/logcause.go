@@ -190,7 +190,8 @@ func newCause(text, line string) Cause {
 	// Joining two lines can put a password behind its name.
 	text = maskPasswords(strings.Join(strings.Fields(text), " "))
 	if len(text) > MaxBytes {
-		text = text[:MaxBytes-len("...")] + "..."
+		const gap, tailBytes = " ... ", MaxBytes / 3 // the reason often comes last, after a long statement
+		text = text[:MaxBytes-len(gap)-tailBytes] + gap + text[len(text)-tailBytes:]
 	}
 	return Cause{strings.ToValidUTF8(text, ""), line}
 }
