@@ -139,6 +139,21 @@ func (r *Recorder) mostUsedReceiver(seen *activity) (best string) {
 	return best
 }
 
+// leaveOutReceivers removes each process of the folder that listens where another has called one of our receivers, as a mock does. Beside
+// the caller it would take those calls itself, and no trial would see them.
+func (r *Recorder) leaveOutReceivers(attempts []isolate.Attempt, seen *activity) {
+	for _, c := range manifest.StartedConsumers(r.svc.Draft.Manifest) {
+		i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
+			isAtItsPort := a.Host == "localhost" && slices.Contains(seen.of(c.Key).listeningPorts, a.Port)
+			return isAtItsPort && a.Role != c.Key && a.LedTo != isolate.LedToApp
+		})
+		hasOwnPart := r.svc.IsGivenConsumer(c.Key) || r.staysConsumer(c, seen) || seen.of(c.Key).sentCount > 0
+		if i >= 0 && !hasOwnPart {
+			r.svc.LeaveOutProcess(c.Key, "outboxtest takes the calls to "+attempts[i].Addr()+" in its place")
+		}
+	}
+}
+
 // destinationOfConsumer returns the name of the HTTP receiver on whose port the only consumer listens, or "".
 func (r *Recorder) destinationOfConsumer(seen *activity) string {
 	for _, name := range manifest.DestinationNames(r.svc.Draft.Manifest) {

@@ -202,6 +202,7 @@ func (r *Recorder) completeDraft(found *watch.Findings, result *Result) {
 	}
 	r.supplier.TakeConsumers(found)
 	r.dropUndialedReceivers(found.Attempts)
+	r.leaveOutReceivers(found.Attempts, r.last.seen)
 	r.assignRoles(r.last.seen)
 	whyTopics := r.takeTopicsOfRelay(found.Destinations)
 	r.chooseFirstDestination(found.Attempts, r.last.seen)

@@ -133,6 +133,18 @@ func TestOnlyAReceiverThatIsNeededStays(t *testing.T) {
 	}
 }
 
+func TestAMockOfAReceiverDoesNotRunBesideItsCaller(t *testing.T) {
+	for dialedPort, besideCount := range map[int]int{9090: 0, 9091: 1} {
+		in := draftToRecord(t, "a: python3 s.py a\nb: python3 s.py b", nil)
+		seen := &activity{byProgram: map[string]programActivity{"consumers.a": {sentCount: 1}, "consumers.b": {listeningPorts: []int{9090}}}}
+		in.leaveOutReceivers([]isolate.Attempt{{Role: "consumers.a", Host: "localhost", Port: dialedPort, Protocol: isolate.ProtocolHTTP}}, seen)
+		in.assignRoles(seen)
+		if got := validManifest(t, in).Relay.Beside; len(got) != besideCount {
+			t.Errorf("after a call to port %d, these run beside the relay: %v", dialedPort, got)
+		}
+	}
+}
+
 func TestAGivenCommandSuppliesItsPort(t *testing.T) {
 	for command, want := range map[string]int{"gunicorn shop -b 127.0.0.1:8010 -t 90": 8010, "python3 shop.py --db-port 5432": 0} {
 		in := draftToRecord(t, "", map[service.Part]string{service.Start: command})
