@@ -131,6 +131,9 @@ func (sup *Supplier) mayLackVariables(f *watch.Findings) bool {
 	mayNeedOtherSchema := f.MissingTableError != "" || f.LacksTables && len(sup.svc.UntriedSchemas) > 0
 	// The variables go to all processes, and one with those of its compose service lacks none.
 	isAsDeployed := slices.ContainsFunc(sup.svc.ProposedConsumers[f.FailedProgram].Settings, func(s hints.Setting) bool { return s.Origin.Service != "" })
+	if f.HasNeverRun {
+		return false
+	}
 	if isSQLFileWrong || mayNeedOtherSchema || isAsDeployed {
 		return false
 	}

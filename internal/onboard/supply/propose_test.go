@@ -77,3 +77,12 @@ func loaded(t *testing.T, in *Supplier) manifest.Manifest {
 	}
 	return target.Manifest
 }
+
+func TestAProgramThatIsNotInstalledLacksNoVariable(t *testing.T) {
+	sup, _ := proposedInit(t)
+	for _, hasNeverRun := range []bool{true, false} {
+		if sup.mayLackVariables(&watch.Findings{Failure: &diagnosis.Failure{Step: diagnosis.App}, HasNeverRun: hasNeverRun}) == hasNeverRun {
+			t.Errorf("a program that has never run: %v", hasNeverRun)
+		}
+	}
+}

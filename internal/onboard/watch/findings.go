@@ -19,6 +19,8 @@ type Findings struct {
 	WasStopped bool
 	// FailedProgram is the key of the program that the Failure is about. It may be empty.
 	FailedProgram string
+	// HasNeverRun means that this program could not even be started, as when it is not installed.
+	HasNeverRun bool
 	// OtherPort is where that program has listened in place of its own port, or 0.
 	OtherPort int
 	// Refusal is zero unless the Failure is about a request.
