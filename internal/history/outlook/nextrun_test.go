@@ -49,9 +49,21 @@ func TestWhenAScheduledRelayRunsNext(t *testing.T) {
 	failedDuring := func(in scheduledInstance, do string) []history.Event {
 		return slices.Concat(order("o1"), in.fault(do, history.FaultFired), in.run(2, history.RunFailed), order("o2"))
 	}
+	runWith := func(replies ...history.Wire) []history.Event {
+		events := command.run(2, history.RunSucceeded)
+		for _, w := range replies {
+			w.What, w.Link = history.WireReply, string(command)+w.Link
+			events = slices.Insert(events, len(events)-1, history.Event{Wire: &w})
+		}
+		return events
+	}
+	publish, mark := history.Wire{Link: "/broker", Label: "publish"}, history.Wire{Link: "/postgres", Label: "update outbox", Write: true, Rows: 1}
 	for name, c := range map[string]struct{ got, want time.Duration }{
 		"no news":                       {command.pauseAfter(true), time.Hour},
 		"an order":                      {command.pauseAfter(true, order("o1")), 0},
+		"a batch":                       {command.pauseAfter(true, runWith(publish, mark)), 0},
+		"an event without a mark":       {command.pauseAfter(true, runWith(history.Wire{Link: "/broker", Label: "publish", Order: "o1"})), 0},
+		"only a periodic task":          {command.pauseAfter(true, runWith(publish)), time.Hour},
 		"a first attempt in an outage":  {command.pauseAfter(true, command.fault("cut", history.FaultFired), order("o1")), 0},
 		"a retry in an outage":          {command.pauseAfter(true, failedDuring(command, "cut")), time.Hour},
 		"a retry during a hold":         {command.pauseAfter(true, failedDuring(command, "hold")), 0},

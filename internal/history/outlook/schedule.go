@@ -20,6 +20,8 @@ type schedule struct {
 	// lastAttemptAt is the end of the last run that was not killed. It may have tried every event from before then.
 	lastAttemptBeganAt, lastAttemptAt time.Duration
 	lastWriteAt                       time.Duration
+	// These two are about the latest run. It has made progress if it has changed a row, or has sent the event of an order.
+	hasMadeProgress, hasUnnotedPublish bool
 	// callAtByOrder holds the orders of the current segment.
 	callAtByOrder map[string]time.Duration
 	// activeHolds only order two messages, so no attempt fails for them.
@@ -73,6 +75,7 @@ func (s *schedule) observeRun(at time.Duration, run *history.Run, f *Fold) {
 	case run.What == history.RunBegan:
 		patience := max(callTime, p.startTimeout, slowStartFactor*f.health.slowestStartByRole[p.role])
 		s.runsByInstance[run.Instance] = append(runs, scheduledRun{beganAt: at, endedAt: Indefinitely, hangsAt: at + patience})
+		s.hasMadeProgress, s.hasUnnotedPublish = false, false
 		f.relays.polls.interrupt(run.Instance) // the pause before a run is the harness's choice
 	case run.N >= 1 && run.N <= len(runs):
 		if runs[run.N-1].endedAt = at; run.What != history.RunKilled {
@@ -88,13 +91,19 @@ func (s *schedule) observeRun(at time.Duration, run *history.Run, f *Fold) {
 	}
 }
 
-// observeWire takes a publish for news, because a run may send only one batch.
+// observeWire takes a publish for news, because a run may send only one batch. A run that changes no row and sends no known event has only
+// started a periodic task, and the next would do the same.
 func (s *schedule) observeWire(at time.Duration, w *history.Wire, f *Fold) {
 	if w.Write {
 		s.lastWriteAt = at
 	}
 	hasSucceeded := w.Error == "" && (w.What == history.WireReply || w.What == history.WireOneWay)
-	if hasSucceeded && label.KindOf(w.Label).IsPublish() && s.mayHaveMoreToSend(history.InstanceOf(w.Link), f) {
+	isPublish, changesRows := hasSucceeded && label.KindOf(w.Label).IsPublish(), w.Write && w.Rows > 0
+	s.hasMadeProgress = s.hasMadeProgress || changesRows || w.Order != ""
+	if s.hasUnnotedPublish = s.hasUnnotedPublish || isPublish; !s.hasUnnotedPublish || !s.hasMadeProgress {
+		return
+	}
+	if s.hasUnnotedPublish = false; s.mayHaveMoreToSend(history.InstanceOf(w.Link), f) {
 		s.newsAt = at
 	}
 }
