@@ -250,3 +250,16 @@ func TestAQuickRelayInTheAppMakesNoSecondKind(t *testing.T) {
 		wantEqual(t, fmt.Sprint("marked: ", isMarked), likenessOf(1, isMarked) == likenessOf(2*time.Second, true), isAlike)
 	}
 }
+
+func TestALateRetryMakesNoTimerOfAConsumer(t *testing.T) {
+	const first, second = "0b0e7c1e-5f0a-4c57-9d53-7f1f3c2a9e01", "6a4d2f90-83b1-4e0c-a7c2-19d5e8b3f402"
+	for laterID, isTimer := range map[string]bool{second: false, first: true} {
+		p := passOf(lessonOfSteps(`{"id":"`+first+`"}`), lessonOfSteps(`{"id":"`+second+`"}`))
+		for i, id := range []string{first, laterID, laterID} {
+			if at := time.Minute + time.Duration(i)*25*time.Minute; i < 2 || isTimer {
+				p.Commits = append(p.Commits, commitOf(at, faults.Consumer, rowOf(outboxrow.Insert, "notes", "3001", "about", id)))
+			}
+		}
+		wantEqual(t, laterID, LearnBackground(p).Changes[Change{outboxrow.Insert, "notes"}], isTimer)
+	}
+}

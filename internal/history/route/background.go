@@ -80,17 +80,8 @@ type PlayedRequest struct {
 // LearnBackground needs at least one request.
 func LearnBackground(p Pass) Background {
 	b := Background{Changes: p.changesOfReads(), isOfRequests: map[string]bool{}, outbox: p.findOutboxTables()}
-	timesByChange, timesByType := map[Change][]time.Duration{}, map[string][]time.Duration{}
-	for _, c := range p.Commits {
-		for _, row := range c.Changes {
-			timesByChange[changeOf(row)] = append(timesByChange[changeOf(row)], c.At)
-		}
-	}
-	for change, times := range timesByChange {
-		b.Changes[change] = b.Changes[change] || p.recursInIdleTime(times)
-	}
-	p.addUpserts(b.Changes, timesByChange)
-	b.noise, b.announced, b.timerMails = p.noisyColumnsOf(b.Changes), p.announcedRows(), p.mailsOfTimers()
+	timesByType := map[string][]time.Duration{}
+	b.timerMails = p.mailsOfTimers()
 	for _, e := range eventsIn(p.Sent...) {
 		if e.At >= p.Requests[0].SentAt && !e.isCallOfConsumer() && !b.isMailOfTimer(e) {
 			timesByType[e.eventType] = append(timesByType[e.eventType], e.At)
@@ -102,11 +93,48 @@ func LearnBackground(p Pass) Background {
 			delays = append(delays, times[0]-p.idleSince())
 		}
 	}
+	timesByChange := p.timesOfChanges(b.followsRequests)
+	for change, times := range timesByChange {
+		b.Changes[change] = b.Changes[change] || p.recursInIdleTime(times)
+	}
+	p.addUpserts(b.Changes, timesByChange)
+	b.noise, b.announced = p.noisyColumnsOf(b.Changes), p.announcedRows()
 	b.RestTime = restTimeFor(append(delays, p.delaysIn(b.outbox)...))
 	if p.Polls != nil {
 		b.learnShortRest(p)
 	}
 	return b
+}
+
+// timesOfChanges dates a consumer's first row for an event of the requests at their end. A retry may bring that row at any time, and would
+// make the consumer's work look like a timer's.
+func (p Pass) timesOfChanges(followsRequests func(event) bool) map[Change][]time.Duration {
+	type work struct {
+		Change
+		program faults.Role
+		id      string
+	}
+	isOfEvent, isDone := map[string]bool{}, map[work]bool{}
+	for _, e := range lists.Keep(eventsIn(p.Sent...), followsRequests) {
+		for _, f := range e.fields {
+			isOfEvent[f.Value] = hasGeneratedPart(f.Value)
+		}
+	}
+	timesByChange := map[Change][]time.Duration{}
+	for _, c := range p.Commits {
+		for _, row := range c.Changes {
+			at := c.At
+			if at > p.idleSince() && c.Program.Base() == faults.Consumer {
+				for _, id := range lists.Keep(valuesOf(row), func(value string) bool { return isOfEvent[value] }) {
+					if w := (work{changeOf(row), c.Program, id}); !isDone[w] {
+						at, isDone[w] = p.idleSince(), true
+					}
+				}
+			}
+			timesByChange[changeOf(row)] = append(timesByChange[changeOf(row)], at)
+		}
+	}
+	return timesByChange
 }
 
 // addUpserts takes an insert for an update of idle time, unless a request may have made one. A heartbeat inserts its row again
