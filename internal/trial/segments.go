@@ -60,6 +60,8 @@ func (t *trial) playSegment(ctx context.Context, index int, s scenario.Segment) 
 	releaseRelays, err := backlog{t.instances, t.proxyBoard, t.recorder, t.limits.Deadline.Time, isContest(t.launcher.Target, t.scenario)}.keepRelaysAway(ctx, s.Pace)
 	if err == nil && index > 0 {
 		err = t.beginLaterSegment(index, s)
+	} else if err == nil && t.route != nil {
+		err = t.ledgers.IgnoreScheduledJobs(ctx)
 	}
 	if t.endSlowPace(); err == nil {
 		t.endSlowPace = t.slowDownPublishes(ctx, s)

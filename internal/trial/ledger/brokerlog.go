@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -77,6 +78,16 @@ func (r *Reader) eventsIn(m broker.Message, decoded manifest.Message) (events []
 		events = append(events, r.toLogEntry(m, part, e))
 	}
 	return events
+}
+
+// IgnoreScheduledJobs must precede the trial's first request, for which no job can wait yet.
+func (r *Reader) IgnoreScheduledJobs(ctx context.Context) error {
+	stream, schedulesJobs := r.Stream.(broker.JobScheduler)
+	if !schedulesJobs {
+		return nil
+	}
+	_, err := r.Uptime.TryUse(ctx, stream.IgnoreScheduledJobs, faults.Broker)
+	return err
 }
 
 func (r *Reader) readBacklog(ctx context.Context) error {

@@ -166,6 +166,12 @@ type KeyValueStore interface {
 	BucketOf(*frame.Message) (bucket string, ttl *time.Duration)
 }
 
+// JobScheduler is a [Stream] that keeps delayed retries together with the service's periodic jobs.
+type JobScheduler interface {
+	// IgnoreScheduledJobs keeps the jobs that wait now out of [Consumer.MaxRetryDelay]. A daily job would make each missing effect wait a day.
+	IgnoreScheduledJobs(ctx context.Context) error
+}
+
 // RetryTopicObserver is a [Stream] whose consumers postpone a message by publishing it to a retry topic. Such a
 // topic need not be part of the log. The proxies learn the retry topics from the clients' connections.
 type RetryTopicObserver interface {

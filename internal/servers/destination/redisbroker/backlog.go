@@ -29,7 +29,8 @@ type content struct {
 	place
 	group                       string
 	count, unacked, redelivered int
-	highestScore                float64
+	// highestScore leaves out the jobs that were scheduled before the trial's first request.
+	highestScore float64
 }
 
 // contents leaves out the target's keys if the built-in consumer stands in for the one that would empty them.
@@ -46,15 +47,41 @@ func (s *Stream) contents() (all []content, err error) {
 	for _, row := range rows {
 		c, index := content{}, 0
 		columns, _ := row.([]any) // Scan reports a row without columns
-		if _, err := redis.Scan(columns, &index, &c.group, &c.count, &c.unacked, &c.redelivered, &c.highestScore); err != nil {
+		var scores []float64
+		if _, err := redis.Scan(columns, &index, &c.group, &c.count, &c.unacked, &c.redelivered, &scores); err != nil {
 			return nil, err
 		}
+		c.highestScore = slices.Max(append(slices.DeleteFunc(scores, func(score float64) bool { return s.isOldScore[score] }), 0))
 		if c.place = places[index]; c.structure == channel {
 			c = content{place: c.place}
 		}
 		all = append(all, c)
 	}
 	return all, err
+}
+
+// highestScoresScript reads every sorted set. It takes fewer scores than backlog.lua, so that one always has room for new jobs.
+const highestScoresScript = `local scores = {}
+for db in string.gmatch(redis.call('INFO', 'keyspace'), 'db(%d+):') do
+  redis.call('SELECT', db)
+  for _, key in ipairs(redis.call('KEYS', '*')) do
+    for n, value in ipairs(redis.call('TYPE', key).ok == 'zset' and redis.call('ZRANGE', key, -100, -1, 'WITHSCORES') or {}) do
+      scores[#scores + 1] = n % 2 == 0 and value or nil
+    end
+  end
+end
+return scores`
+
+// IgnoreScheduledJobs implements [broker.JobScheduler].
+func (s *Stream) IgnoreScheduledJobs(context.Context) error {
+	return s.whenCurrent(func() error {
+		scores, err := redis.Float64s(s.server.conn.Do("EVAL", highestScoresScript, 0))
+		s.isOldScore = map[float64]bool{}
+		for _, score := range scores {
+			s.isOldScore[score] = true
+		}
+		return err
+	})
 }
 
 // Consumers lists the groups of the streams, and one consumer for each other topic.

@@ -1,5 +1,5 @@
 -- Counts what waits in the keys, all at one moment. ARGV has the database of each key. A row of the result is the key's
--- index, a stream's group, the number of elements, the unacknowledged and the redelivered entries, and the highest score.
+-- index, a stream's group, the number of elements, the unacknowledged and the redelivered entries, and the highest scores.
 local rows = {}
 
 local function addGroup(index, key, fields)
@@ -13,7 +13,7 @@ local function addGroup(index, key, fields)
   end
   -- The server's own count, lag, is wrong after a deletion or a restart.
   local unread = #redis.call('XRANGE', key, '(' .. group['last-delivered-id'], '+')
-  rows[#rows + 1] = {index, group.name, unread, group.pending, redelivered, '0'}
+  rows[#rows + 1] = {index, group.name, unread, group.pending, redelivered, {}}
 end
 
 for i, key in ipairs(KEYS) do
@@ -25,8 +25,11 @@ for i, key in ipairs(KEYS) do
       addGroup(i - 1, key, fields)
     end
   else
-    local score = kind == 'zset' and redis.call('ZRANGE', key, -1, -1, 'WITHSCORES')[2] or '0'
-    rows[#rows + 1] = {i - 1, '', count and redis.call(count, key) or 0, 0, 0, score}
+    local scores = {}
+    for n, value in ipairs(kind == 'zset' and redis.call('ZRANGE', key, -200, -1, 'WITHSCORES') or {}) do
+      scores[#scores + 1] = n % 2 == 0 and value or nil
+    end
+    rows[#rows + 1] = {i - 1, '', count and redis.call(count, key) or 0, 0, 0, scores}
   end
 end
 return rows

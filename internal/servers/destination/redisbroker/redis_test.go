@@ -95,6 +95,21 @@ func TestAForcedRedeliveryEndsTheLeaseOnAnEntry(t *testing.T) {
 	x.wantTraffic("publish a, deliver a, deliver a")
 }
 
+func TestOnlyAJobOfTheTrialMakesItWait(t *testing.T) {
+	for isOld, want := range map[bool]time.Duration{true: time.Hour, false: 24 * time.Hour} {
+		x, in := newTrial(t, startServer(t, server.Options{}), broker.Layout{}), func(d time.Duration) int64 { return time.Now().Add(d).Unix() }
+		check(t, send(x.conn, fmt.Sprintf("LPUSH queue:a {};RPOP queue:a;ZADD retry %d {1}", in(24*time.Hour))))
+		if isOld {
+			check(t, x.stream.(broker.JobScheduler).IgnoreScheduledJobs(t.Context()))
+		}
+		check(t, send(x.conn, fmt.Sprintf("ZADD retry %d {2}", in(time.Hour))))
+		consumers, err := x.stream.Consumers(t.Context())
+		if check(t, err); consumers[len(consumers)-1].MaxRetryDelay.Round(time.Hour) != want {
+			t.Errorf("want a delay of %v, got %+v", want, consumers)
+		}
+	}
+}
+
 func TestTheBuiltinConsumerRetriesACopyOfTheLog(t *testing.T) {
 	x := newTrial(t, startServer(t, server.Options{}), broker.Layout{BuiltinConsumerQueue: "builtin"})
 	check(t, send(x.conn, "EVAL add.lua 0 a;LPUSH q b"))

@@ -17,6 +17,8 @@ type Stream struct {
 	// builtinConsumer is the name of that consumer, or "". fedCount is how many messages it has been given.
 	builtinConsumer string
 	fedCount        int
+	// isOldScore has the times of the jobs that [Stream.IgnoreScheduledJobs] has found.
+	isOldScore map[float64]bool
 }
 
 // NewStream empties the server. It creates nothing for the topics, because a key exists once it is written.
