@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/history/transaction"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -18,6 +19,15 @@ func TestJobsAndMessagesNeverShareAnEntry(t *testing.T) {
 	} {
 		if got := fmt.Sprint(namesOfKinds("a", kinds, map[string]manifest.Route{"a": c.listed})); got != c.want {
 			t.Errorf("with %v, got %s, want %s", c.listed.Owes, got, c.want)
+		}
+	}
+}
+
+func TestAFailedTransactionIsARouteOnlyIfItHadAnOutputInThePass(t *testing.T) {
+	for _, outputs := range [][]string{nil, {"order.expired"}} {
+		l := &lesson{sample: &sample{request: manifest.RequestFor(&transaction.Script{})}, whyFailed: "duplicate key"}
+		if l.kind.Outputs = outputs; l.storesNoEvent() != (outputs == nil) {
+			t.Errorf("with the outputs %q, it stores no event: %v", outputs, l.storesNoEvent())
 		}
 	}
 }

@@ -110,6 +110,9 @@ func mayStoreNoEvent(r manifest.Request) bool {
 
 // storesNoEvent is true of such a transaction unless a relay has taken its row. Any output has then followed from other rows.
 func (l *lesson) storesNoEvent() bool {
+	if l.whyFailed != "" { // a timer of the service may have done the same first, so only the pass can tell
+		return mayStoreNoEvent(l.request) && len(l.kind.Outputs) == 0
+	}
 	return mayStoreNoEvent(l.request) && (l.isSilent() || !l.HasRelayedFirstCommit())
 }
 
