@@ -96,7 +96,7 @@ see. docs/guides/init.md has the details.`,
 	set := cmd.Flags()
 	set.StringVar(&c.manifestFileName, "file", usualManifestName, "write the manifest to the file `NAME` in the folder")
 	set.StringVar(&c.targetName, "name", "", "call the target `NAME` (default: the name of the folder)")
-	set.BoolVar(&c.overwriteManifest, "force", false, "overwrite an existing manifest, unless it is complete and this attempt has failed")
+	set.BoolVar(&c.overwriteManifest, "force", false, "overwrite an existing manifest, unless it is complete and this attempt has failed; with --update, also remove the routes and outputs that are gone")
 	set.BoolVar(&c.updatesManifest, "update", false, "write the routes, events and effects that the service has now into the existing manifest, and keep its other lines")
 	set.BoolVar(&c.acceptAllProposals, "yes", false, "ask nothing, and accept what init proposes")
 	set.BoolVar(&c.records, "record", false, "offer the service at its usual port, and take the requests that you send until Enter, or those of a command after --")

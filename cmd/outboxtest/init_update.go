@@ -12,13 +12,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/service"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/routechange"
 	"github.com/outboxtest/outboxtest/internal/spec/secret"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/sweep/routes"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 )
 
-// update adds the new routes and outputs to the manifest. What a route has lost stays, because that may be a bug.
+// update writes the new routes, outputs and names into the manifest. A loss may be a bug, so only --force accepts it.
 func (c *initCommand) update(cmd *cobra.Command, path string) error {
 	if part, isGiven := findInitPart(func(p initPart) bool { return cmd.Flags().Changed(string(p.Part)) }); isGiven {
 		return exit.BadInput("--update takes the service and its requests from %s: leave out --%s, and write the change there, such as a new request under requests.send", path, part.Part)
@@ -44,22 +45,34 @@ func (c *initCommand) update(cmd *cobra.Command, path string) error {
 		if err := s.Build(ctx, target, nil); err != nil {
 			return err
 		}
-		listed := target.Routes
-		target.Routes = nil
 		found, err := routes.Learn(ctx, s, target, false, nil)
 		if err != nil {
 			return err
 		}
-		merged, hasGrown := routes.Merge(listed, routes.Entries(found))
-		if !hasGrown {
+		accepted := c.acceptChanges(found.Changes)
+		merged, hasGrown := routes.Merge(routechange.Apply(target.Routes, accepted), routes.Entries(found))
+		if !hasGrown && len(accepted) == 0 {
 			c.linePrinter.printLabeledLine("unchanged", "the service has no event and no effect that could be added to %s", path)
 			return nil
 		}
-		return c.writeRoutes(path, routesAsLists(listed), routesAsLists(merged))
+		return c.writeRoutes(path, accepted, routesAsLists(merged))
 	})
 }
 
-func (c *initCommand) writeRoutes(path string, listed, merged map[string]map[string]any) error {
+// acceptChanges prints each change, and returns those that go into the manifest.
+func (c *initCommand) acceptChanges(changes []routechange.Change) (accepted []routechange.Change) {
+	for _, change := range changes {
+		if change.IsLoss() && !c.overwriteManifest {
+			c.linePrinter.printLabeledLine("kept", "%s; if that is intended, add --force", change)
+			continue
+		}
+		c.linePrinter.printLabeledLine("changed", "%s", change)
+		accepted = append(accepted, change)
+	}
+	return accepted
+}
+
+func (c *initCommand) writeRoutes(path string, changes []routechange.Change, merged map[string]map[string]any) error {
 	saved, err := os.ReadFile(path)
 	if err != nil {
 		return exit.BadInput("read the manifest: %v", err)
@@ -70,10 +83,15 @@ func (c *initCommand) writeRoutes(path string, listed, merged map[string]map[str
 		return exit.BadInput("%v", err)
 	}
 	storedCount := len(stored)
-	c.linePrinter.printLineToPaste("was", "routes: "+draft.OneLine(listed))
-	c.linePrinter.printLineToPaste("now", "routes: "+draft.OneLine(merged))
-	text, isSet := draft.Set(string(yamlfile.ToUTF8(saved)), service.RoutesKey, withReferences(merged, &c.app.secrets, stored))
+	text := string(yamlfile.ToUTF8(saved))
+	for _, change := range changes {
+		if change.Kind == routechange.RouteRenamed {
+			text = draft.Rename(text, service.RoutesKey, change.Old, change.New)
+		}
+	}
+	text, isSet := draft.Set(text, service.RoutesKey, withReferences(merged, &c.app.secrets, stored))
 	if !isSet {
+		c.linePrinter.printLineToPaste("now", "routes: "+draft.OneLine(merged))
 		return exit.BadInput("%s is unchanged, because init edits no mapping in braces: copy the new values by hand", path)
 	}
 	if len(stored) > storedCount {

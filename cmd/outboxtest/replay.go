@@ -177,6 +177,9 @@ func (c *replayCommand) replay(ctx context.Context, s *harness.Session, in repla
 	if c.app.progressMeter.ClearStatusLine(); err != nil {
 		return finishedReplay{}, err
 	}
+	if replayed.IsStepGone && !isFaultTextRatherThanPath(in.source) && c.savePath == "" {
+		return c.testNewSteps(ctx, s, in, o, out)
+	}
 	in.differences = session.Of(session.Handle(*s)).Stacks[0].Differences()
 	return parallel.AbandonAfter(ctx, reportGrace, func() (finishedReplay, error) {
 		return c.writeReplay(out, o.Out, in, replayed, time.Since(start)), nil

@@ -95,6 +95,8 @@ type Trial struct {
 	Route string `json:"route,omitempty"`
 	// Unstored has the types of the route's events that the app has sent without a row or a mark, when there was no fault.
 	Unstored []string `json:"unstored,omitempty"`
+	// JobLibrary is set if all messages that the route's consumers take are jobs of that library.
+	JobLibrary JobLibrary `json:"job_library,omitempty"`
 	// Poison are the tokens of the orders whose events the broker refuses for ever.
 	Poison []string `json:"poison,omitempty"`
 	// Sequences is the value at which the database's sequences continued when the trial began, or 0. In JSON it is a

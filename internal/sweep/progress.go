@@ -47,6 +47,8 @@ const (
 type progressMeter struct {
 	options  *Options
 	findings *triage.Findings
+	// reword is nil unless the manifest has only routes.
+	reword func(string) string
 
 	mu        sync.Mutex
 	current   Progress
@@ -93,7 +95,7 @@ func (m *progressMeter) reportFinding(text string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	p := m.current
-	p.Found = report.PrintableLine(text)
+	p.Found = report.PrintableLine(m.inOwnWords(text))
 	m.report(p)
 }
 
@@ -108,7 +110,14 @@ func (r *Run) ReportRoute(text string) {
 
 // reportWait tells the user why a trial waits, so that a run that stands still does not look broken.
 func (m *progressMeter) reportWait(why string, left time.Duration) {
-	m.reportIfQuiet(fmt.Sprintf("waiting up to %.0f s: %s", max(1, left.Seconds()), why))
+	m.reportIfQuiet(fmt.Sprintf("waiting up to %.0f s: %s", max(1, left.Seconds()), m.inOwnWords(why)))
+}
+
+func (m *progressMeter) inOwnWords(text string) string {
+	if m.reword == nil {
+		return text
+	}
+	return m.reword(text)
 }
 
 // reportWork tells the user how long a trial with many orders will probably go on.

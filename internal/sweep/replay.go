@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
@@ -58,6 +59,8 @@ type Replayed struct {
 	BackgroundHits []string `json:"background_hits,omitempty"`
 	// MissedDrops has a sentence for each message that a fault was to drop and did not, if every execution has passed without dropping it.
 	MissedDrops []string `json:"missed_drops,omitempty"`
+	// IsStepGone means that the scenario's route works, but no longer takes the step at which its first fault was to fire.
+	IsStepGone bool `json:"step_is_gone,omitempty"`
 	// Places has the places of the first violation of each failed property.
 	Places map[string][]report.Place `json:"places,omitempty"`
 	// Hops is the path of an event in the trial without faults. It is empty if the scenario's orders overlap.
@@ -73,7 +76,7 @@ type Replayed struct {
 }
 
 // addExecution counts one more execution, and reports whether it is the worst so far.
-func (r *Replayed) addExecution(j properties.Judgement, history []properties.Event) (isWorst bool) {
+func (r *Replayed) addExecution(j properties.Judgement, h []properties.Event) (isWorst bool) {
 	r.Runs++
 	switch j.Verdict {
 	case properties.Fail:
@@ -83,7 +86,7 @@ func (r *Replayed) addExecution(j properties.Judgement, history []properties.Eve
 	default:
 		r.Unknown++
 		if r.FirstUnknown == nil {
-			r.FirstUnknown = history
+			r.FirstUnknown = h
 		}
 		r.unknownReasons.AddJudgement(j)
 		r.Why = r.unknownReasons.Lines()
@@ -93,7 +96,7 @@ func (r *Replayed) addExecution(j properties.Judgement, history []properties.Eve
 	}
 	isFirstWarning := j.Verdict == r.Judgement.Verdict && triage.HasWarning(j) && !triage.HasWarning(r.Judgement)
 	if isWorst = r.History == nil || r.Judgement.Verdict.Worse(j.Verdict) != r.Judgement.Verdict || isFirstWarning; isWorst {
-		r.Judgement, r.History = j, history
+		r.Judgement, r.History = j, h
 	}
 	return isWorst
 }
@@ -138,7 +141,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 			return out, fmt.Errorf("the scenario without its faults: %w", err)
 		}
 		r.Baselines.AddFaultFreeTrial(baseline)
-		stepwise = asStepwiseRun(baseline)
+		stepwise, out.IsStepGone = asStepwiseRun(baseline), lacksStepOfFault(s, baseline)
 		out.Hops, _ = r.hopsOf(stepwise).Describe(nil)
 		whyUntested = unknownTypeReasons(r.Target.Manifest, baseline.History)
 		if baseline.Judgement.Verdict != properties.Fail && !slices.ContainsFunc(s.AllFaults(), meaning.MayHitBackground) {
@@ -166,6 +169,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 			out.WithMeanings, out.BackgroundHits = meaning.Restore(s, t.History, baseline.History)
 		}
 		out.keepCommonMissedDrops(s, t)
+		out.IsStepGone = out.IsStepGone && t.Judgement.Verdict == properties.UnknownResult && len(history.NewView(t.History).FiredFaults) == 0
 		if out.addExecution(t.Judgement, t.History) {
 			if out.Logs = keepReplayLogs(t, r.Options); r.Options.Shrink {
 				r.keepLogsIfViolated(&t)
@@ -194,6 +198,15 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 	}
 	out.Judgement.Caveat = r.withNoteOnRoutes(cmp.Or(out.Judgement.Caveat, r.uncheckedEventsWarning()))
 	return out, cmp.Or(err, r.Pool.StopAddedJobs())
+}
+
+// lacksStepOfFault takes the trial of a route without its faults.
+func lacksStepOfFault(s scenario.Scenario, calm triage.Trial) bool {
+	at := s.AllFaults()[0].At
+	if s.Route == "" || at == nil || calm.Judgement.Verdict != properties.Pass {
+		return false
+	}
+	return len(lists.Keep(history.NewView(calm.History).Exchanges(), func(x *history.Exchange) bool { return x.IsCountedBy(*at) })) < at.N
 }
 
 // shrink treats a failed trial as a whole sweep would, and returns the files of the scenarios that are smaller than its own.

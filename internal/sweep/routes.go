@@ -17,6 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/routechange"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -34,6 +35,8 @@ type Routes struct {
 	Unjudged []UnjudgedRoute
 	// Silent names the writing routes without an output. Notes say what else is not tested, and Doubts why the run cannot pass.
 	Silent, Notes, Doubts []string
+	// Changes say how the routes differ from those of the manifest.
+	Changes []routechange.Change
 	// WarningsOfTests are about the code that has run in the tests' own process.
 	WarningsOfTests []report.Violation
 	// LineByRoute has the line that stores the event of a transaction, if it is known.
@@ -66,6 +69,9 @@ type routeState struct {
 
 // UseRoutes must be called before the first trial.
 func (r *Run) UseRoutes(routes Routes) {
+	if names := processNamesOf(r.Target.Manifest); manifest.HasOnlyRoutes(r.Target.Manifest) && r.progress.reword == nil {
+		r.progress.reword = func(text string) string { return report.InOwnWords(text, names) }
+	}
 	if r.routes.Routes = routes; routes.LearnRest != nil {
 		return
 	}
@@ -287,15 +293,22 @@ func (r *Run) whyLeftOut(runName string) string {
 
 // addRoutes adds a line for each route to the result, and the reasons why they keep it from passing.
 func (r *Run) addRoutes(out *report.Result) {
-	cellsByRoute := map[string]int{}
+	cellsByRoute, cellsByProcess := map[string]int{}, map[string]map[faults.Role]int{}
 	for _, c := range r.coverage.singleFaultCells {
 		if status := r.coverage.cellByName[c.String()].Status; status == report.Exercised || status == report.Violated {
-			cellsByRoute[c.Scenario.Route]++
+			name := c.Scenario.Route
+			if cellsByRoute[name]++; cellsByProcess[name] == nil {
+				cellsByProcess[name] = map[faults.Role]int{}
+			}
+			if process := c.Fault.Target().Role; process != "" {
+				cellsByProcess[name][faults.Role(process)]++
+			}
 		}
 	}
 	var relays []string
 	for _, route := range r.routes.Judged {
 		line := r.lineOf(route)
+		line.Ways, line.CellsByProcess = r.waysOf(route), cellsByProcess[route.Name]
 		if route.HasRelay() {
 			relays = lists.AppendNew(relays, route.Relay())
 			line.Relay = slices.Index(relays, route.Relay()) + 1
@@ -312,6 +325,10 @@ func (r *Run) addRoutes(out *report.Result) {
 		if route.WhyUnjudged != "" {
 			out.Why = append(out.Why, route.Name+" is not judged: "+route.WhyUnjudged)
 		}
+	}
+	out.Changes, out.ProcessNames = r.routes.Changes, processNamesOf(r.Target.Manifest)
+	if slices.ContainsFunc(out.Changes, routechange.Change.IsRenaming) { // only the owner knows who else needs the old name
+		out.Why = append(out.Why, "the manifest lists a name that the service no longer has")
 	}
 	r.addWarningsOfTests(out)
 	out.HasBatchOfRoutes = r.routes.Batch != nil && r.whyLeftOut(plan.RunOfRoute(r.routes.Batch.Name)) == ""

@@ -31,4 +31,3 @@ func (r *Run) addWarningsOfTests(out *report.Result) {
 	p := &out.Properties[i]
 	p.Verdict, p.Warning, p.Violations = properties.Fail, true, append(p.Violations, warnings...)
 }
-

@@ -269,7 +269,7 @@ func (t *trial) recordHistoryHeader() {
 	head.Alarm = alarm.Describe(m.Manifest, t.watchesAlarm())
 	head.Schedule = t.describeSchedule()
 	if t.writeRolesToHeader(head); t.route != nil {
-		head.Unstored = t.route.Unstored
+		head.Unstored, head.JobLibrary = t.route.Unstored, t.route.JobLibrary()
 	}
 	if h := m.Handlers; h != nil {
 		head.Handlers, head.Footprints = h.Names, h.Effects

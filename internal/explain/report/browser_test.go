@@ -16,7 +16,7 @@ import (
 
 // The page is used in Chromium, at the width of a phone, by the script in testdata/drive.html.
 func TestThePageInABrowser(t *testing.T) {
-	page, mux := pageOf(t, illustrated(2000, 50, hostile)), http.NewServeMux()
+	page, mux := pageOf(t, withFiftyRoutes(illustrated(2000, 50, hostile), hostile)), http.NewServeMux()
 	mux.Handle("/", http.FileServer(http.Dir("testdata")))
 	mux.HandleFunc("/report", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, page) })
 	server := httptest.NewServer(mux)

@@ -121,6 +121,8 @@ func (f Finding) sharesRootWith(other Finding) bool {
 	switch {
 	case f.Property.knownFailureReason(f.Violation) != other.Property.knownFailureReason(other.Violation):
 		return false
+	case f.sendsUnstoredFromSameLineAs(other):
+		return true
 	case f.isInOtherRouteThan(other), f.hasOtherLinesThan(other), f.sighting().hitsOtherCodeThan(other.sighting().Sighting):
 		return false
 	case f.causeName() == "" || other.causeName() == "":
@@ -140,6 +142,7 @@ var numberedWordPattern = lazyregexp.New(`[\w.-]*\d[\w.-]*`)
 
 // symptom describes the violation without its orders, ids, counts and times.
 func (f Finding) symptom() string {
+	f.Summary = cmp.Or(f.rawSummary, f.Summary)
 	return f.Property.Name + " " + numberedWordPattern.ReplaceAllString(summaryWithOutcome(f.Violation), "N")
 }
 

@@ -34,7 +34,7 @@ func collect(typ reflect.Type, keys map[string]bool) {
 	case reflect.Struct:
 		for field := range typ.Fields() {
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-			if name == "-" {
+			if name == "-" || !field.IsExported() && !field.Anonymous {
 				continue
 			}
 			if name != "" || !field.Anonymous { // an embedded struct has no key of its own

@@ -14,7 +14,7 @@ import (
 // Annotations returns a GitHub Actions annotation for each bug and each warning, except for known failures. The function
 // inRepository gives a file's path from the root of the repository, or "" if the file is not in it.
 func Annotations(r Result, inRepository func(file string) string) (lines []string) {
-	for _, b := range Bugs(r) {
+	for _, b := range Bugs(r.inOwnWords()) {
 		text := slices.Concat([]string{ViolationTitle(b.Violation)}, PlaceLines("", b.Places), []string{"fault: " + faultText(b.Violation)})
 		if b.causeName() != "" {
 			text = append(text, "cause: "+b.Story.Cause.What, "fix: "+b.Story.Cause.Mend)
@@ -69,14 +69,16 @@ func escapeWorkflowCommandProperty(text string) string {
 
 // WriteMarkdown writes a result as Markdown, for the summary of a CI job. It fails only if the write to w fails.
 func WriteMarkdown(w io.Writer, r Result) error {
-	w = r.spelled(w)
+	w, r = r.spelled(w), r.inOwnWords()
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "### %s: %s%s\n\n%s\n\n", r.commandName(), r.Verdict, r.verdictDetails(), markdownInlineCode(Headline(r)))
 	if lines := BugLines(r, false); lines != nil {
 		b.WriteString(markdownCodeBlock(strings.Join(lines[1:], "\n")+"\n") + "\n")
 	}
-	if lines := PathLines(r); lines != nil {
-		b.WriteString(markdownCodeBlock(strings.Join(lines, "\n")+"\n") + "\n")
+	for _, lines := range [][]string{r.ChangeLines(), r.routeLines(), PathLines(r)} {
+		if lines != nil {
+			b.WriteString(markdownCodeBlock(strings.Join(lines, "\n")+"\n") + "\n")
+		}
 	}
 	if lines := IncidentLines(r, false); lines != nil {
 		b.WriteString(markdownCodeBlock(strings.Join(lines, "\n")) + "\n")

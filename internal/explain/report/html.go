@@ -37,6 +37,8 @@ type htmlPageData struct {
 	Reasons, KnownLines, NoteTexts        []string
 	ScopeLines, LeftOutLines              []string
 	ShownRoutes                           []shownRoute
+	Map                                   []mapRow
+	HasOnlyRoutes                         bool
 	RouteRemarks                          []string
 	ShownPath                             shownPath
 	Bugs, UnclaimedViolations             []htmlPageViolation
@@ -62,6 +64,8 @@ type htmlPageViolation struct {
 	Number, FirstOfBug                              int
 	Property                                        Property
 	Title, Known, FaultText, Replay, ReproducedText string
+	// ShownOrder is that of its row in the ledgers.
+	ShownOrder string
 }
 
 type activityTimeShare struct {
@@ -71,7 +75,7 @@ type activityTimeShare struct {
 
 // WriteHTML writes a result as one self-contained HTML page. It fails only if the write to w fails.
 func WriteHTML(w io.Writer, r Result) error {
-	w = r.spelled(w)
+	w, r = r.spelled(w), r.inOwnWords()
 	hash := func(text string) string {
 		sum := sha256.Sum256([]byte(text))
 		return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
@@ -81,7 +85,7 @@ func WriteHTML(w io.Writer, r Result) error {
 		CommandName: r.commandName(), QuickLine: QuickLine(r), LongOutageLine: LongOutageLine(r), ServicesLine: ServicesLine(r.Services), ShownIncidents: r.shownIncidents(),
 		Reasons: UnknownReasons(r), BugCounts: r.describeBugCounts(), TimeShares: activityTimeShares(r.Time),
 		ScopeLines: slices.Concat(furtherTrialLines(r), varyingEventsLines(r)), LeftOutLines: LeftOutLines(r), ShownPath: r.showPath(),
-		ShownRoutes: r.showRoutes(), RouteRemarks: r.routeRemarks(),
+		ShownRoutes: r.showRoutes(), RouteRemarks: r.routeRemarks(), HasOnlyRoutes: r.hasOnlyRoutes(),
 		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
 	}
@@ -102,7 +106,7 @@ func WriteHTML(w io.Writer, r Result) error {
 			p.Bugs = append(p.Bugs, v)
 		}
 	}
-	p.Grid = newHTMLMatrix(r, violations)
+	p.Grid, p.Map = newHTMLMatrix(r, violations), newSystemMap(r, violations)
 	if r.Environment.Jobs > 0 {
 		p.EnvironmentText = environmentText(r)
 	}
@@ -124,7 +128,7 @@ func htmlPageViolations(r Result) (list []htmlPageViolation) {
 			}
 			list = append(list, htmlPageViolation{
 				Violation: v, Number: len(list) + 1, FirstOfBug: first, Property: f.Property, Title: ViolationTitle(v), Known: f.Property.knownFailureReason(v),
-				FaultText: faultText(v), Replay: ReplayLine(v), ReproducedText: replayCountsText(v), Shrinking: describeShrinking(v),
+				FaultText: faultText(v), Replay: ReplayLine(v), ReproducedText: replayCountsText(v), Shrinking: describeShrinking(v), ShownOrder: cmp.Or(v.shownOrder, v.Order),
 				Diagram: newHTMLDiagram(r, v.Story), IsOpen: i == 0 && (first == 1 || bug.severity() == failsRun), onlyInforms: bug.severity() == onlyInforms,
 			})
 		}
@@ -173,6 +177,9 @@ func newHTMLMatrix(r Result, cases []htmlPageViolation) htmlMatrix {
 		run, exchange := row.runTitle(), row.Exchange
 		if row.After != "" {
 			run, exchange = "second faults", exchange+", after "+row.After
+		}
+		if r.hasOnlyRoutes() {
+			exchange = withoutInstanceNumbers(exchange)
 		}
 		line := []int{number(run), number(exchange)}
 		for _, c := range row.Cells {

@@ -46,6 +46,16 @@ func illustrated(rows, violations int, text string) Result {
 	return r
 }
 
+// withFiftyRoutes gives the first violation to the first of them.
+func withFiftyRoutes(r Result, text string) Result {
+	for i := range 50 {
+		way := Way{Outbox: []string{text}, Sender: faults.Relay, Destination: fmt.Sprint(text, i%3), Consumers: []faults.Role{faults.Role(text)}}
+		r.Routes = append(r.Routes, Route{Name: fmt.Sprintf("POST /shops/{id}/items/%d %s", i, text), Ways: []Way{way}})
+	}
+	r.Properties[0].Violations[0].Route = r.Routes[0].Name
+	return r
+}
+
 func pageOf(t *testing.T, r Result) string {
 	t.Helper()
 	var b strings.Builder
@@ -56,7 +66,8 @@ func pageOf(t *testing.T, r Result) string {
 }
 
 func TestTextStaysTextInThePage(t *testing.T) {
-	if plain, got := pageOf(t, illustrated(2, 2, "text")), pageOf(t, illustrated(2, 2, hostile)); strings.Count(got, "<") != strings.Count(plain, "<") {
+	plain, got := pageOf(t, withFiftyRoutes(illustrated(2, 2, "text"), "text")), pageOf(t, withFiftyRoutes(illustrated(2, 2, hostile), hostile))
+	if strings.Count(got, "<") != strings.Count(plain, "<") {
 		t.Errorf("a text has made markup:\n%s", got)
 	}
 }

@@ -57,7 +57,7 @@ type (
 // suites hold the coverage, the operations and the notes. A check without a verdict is reported as an
 // error or as skipped, never as passed. WriteJUnit fails only if the write to w fails.
 func WriteJUnit(w io.Writer, r Result) error {
-	w = r.spelled(w)
+	w, r = r.spelled(w), r.inOwnWords()
 	out := junitSuites{Name: r.Target, Time: fmt.Sprintf("%.3f", r.Seconds)}
 	withoutKnown := WithoutKnownFailures(r)
 	for _, p := range r.Properties {

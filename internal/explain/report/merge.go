@@ -34,10 +34,10 @@ func Merge(parts []Result, from []string) (Result, error) {
 		}
 	}
 	out.BuiltinConsumer, out.NotStarted, out.UnjudgedSubscribers = first.BuiltinConsumer, first.NotStarted, first.UnjudgedSubscribers
-	out.NotReproduced = first.NotReproduced
+	out.NotReproduced, out.ProcessNames = first.NotReproduced, first.ProcessNames
 	out.Services, out.Path, out.Operations = first.Services, mergePaths(parts), mergeOperations(parts)
 	out.Clock, out.Hops = mergeClocks(parts), mergeHops(parts)
-	out.Routes, out.SilentRoutes = mergeRoutes(parts), first.SilentRoutes
+	out.Routes, out.SilentRoutes, out.Changes = mergeRoutes(parts), first.SilentRoutes, first.Changes
 	out.HasNoOrder = slices.ContainsFunc(parts, func(p Result) bool { return p.HasNoOrder })
 	out.HasBatchOfRoutes = first.HasBatchOfRoutes
 	out.Notes, out.Crashes = mergeNotes(parts)

@@ -51,7 +51,7 @@ func mergeHops(parts []Result) (merged []Hop) {
 	for _, p := range parts {
 		for _, h := range p.Hops {
 			if i := slices.IndexFunc(merged, func(known Hop) bool { return known.Name == h.Name }); i >= 0 {
-				merged[i].Faults = sumFaults(merged[i].Faults, h.Faults)
+				merged[i].Faults = sumCounts(merged[i].Faults, h.Faults)
 			} else {
 				merged = append(merged, h)
 			}
@@ -68,18 +68,18 @@ func mergePaths(parts []Result) (merged []PathStep) {
 			merged = slices.Clone(p.Path)
 		} else if slices.EqualFunc(merged, p.Path, isSameStep) {
 			for i, s := range p.Path {
-				merged[i].Faults = sumFaults(merged[i].Faults, s.Faults)
+				merged[i].Faults = sumCounts(merged[i].Faults, s.Faults)
 			}
 		}
 	}
 	return merged
 }
 
-func sumFaults(counts ...map[faults.Kind]int) map[faults.Kind]int {
-	sum := map[faults.Kind]int{}
+func sumCounts[K comparable](counts ...map[K]int) map[K]int {
+	sum := map[K]int{}
 	for _, c := range counts {
-		for kind, n := range c {
-			sum[kind] += n
+		for key, n := range c {
+			sum[key] += n
 		}
 	}
 	return sum

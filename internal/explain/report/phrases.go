@@ -124,6 +124,13 @@ func ShellCommand(words ...string) string {
 	return shellwords.Join(append([]string{"outboxtest"}, words...)...)
 }
 
+func (v Violation) shownFault() string {
+	if v.Route == "" {
+		return v.Fault
+	}
+	return withoutInstanceNumbers(v.Fault)
+}
+
 // faultText describes a violation's fault and where it was injected, or says that the violation occurred without a
 // fault.
 func faultText(v Violation) string {
@@ -131,17 +138,20 @@ func faultText(v Violation) string {
 		v.Incident = ""
 		return fmt.Sprintf("%s (incident %s)", faultText(v), incident)
 	}
-	text := v.Fault
+	text, noun := v.shownFault(), "order"
+	if v.Route != "" {
+		noun = "request"
+	}
 	switch {
 	case text == "" && v.Others == 0:
 		return "none was needed"
 	case text == "":
-		text = "none for this order"
-	case v.Point != "" && !strings.Contains(text, v.Point):
+		text = "none for this " + noun
+	case v.Point != "" && !strings.Contains(v.Fault, v.Point):
 		text += " at " + v.Point
 	}
 	if v.Others > 0 {
-		text += fmt.Sprintf("; the scenario also has %s for other orders", lists.Count(v.Others, "fault"))
+		text += fmt.Sprintf("; the scenario also has %s for other %ss", lists.Count(v.Others, "fault"), noun)
 	}
 	return text
 }

@@ -6,9 +6,11 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
+	"github.com/outboxtest/outboxtest/internal/spec/routechange"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -34,6 +36,10 @@ type Result struct {
 	// Routes lists the routes that owe something, if the manifest has the key requests. SilentRoutes names the other writes.
 	Routes       []Route  `json:"routes,omitempty"`
 	SilentRoutes []string `json:"silent_routes,omitempty"`
+	// ProcessNames has the name of the compose service from which the app or the relay comes.
+	ProcessNames map[faults.Role]string `json:"process_names,omitempty"`
+	// Changes say how the routes differ from those of the manifest.
+	Changes []routechange.Change `json:"changes,omitempty"`
 	// HasNoOrder means that no route can be repeated, so that batches and overlapping orders were left out.
 	HasNoOrder bool `json:"no_order,omitempty"`
 	// HasBatchOfRoutes means that the events of different routes have waited together.
@@ -128,6 +134,9 @@ type Result struct {
 	CaughtBy         []string           `json:"caught_by,omitempty"`
 	// After is the time in seconds from the start of the demo until it finished this target.
 	After float64 `json:"after,omitempty"`
+
+	// isInOwnWords marks a result of [Result.inOwnWords].
+	isInOwnWords bool
 }
 
 // Quick says what a run with --quick left to the whole sweep.
@@ -239,6 +248,9 @@ type Violation struct {
 	// Cells is the number of cells that showed the same violation at the same kind of fault point. The count
 	// includes this violation's own cell.
 	Cells int `json:"cells"`
+
+	// rawSummary and shownOrder are set by [Result.inOwnWords].
+	rawSummary, shownOrder string
 }
 
 // Compare ranks two violations for sorting, so that the one that is easier to debug comes first. A violation that

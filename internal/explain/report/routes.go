@@ -26,12 +26,26 @@ type Route struct {
 	Races int `json:"races,omitempty"`
 	// Cells counts the exercised cells. Those of a relay count for one of its routes.
 	Cells int `json:"cells"`
+	// CellsByProcess counts those of them whose fault has hit a process.
+	CellsByProcess map[faults.Role]int `json:"cells_by_process,omitempty"`
+	// Ways are those on which its outputs leave the service.
+	Ways []Way `json:"ways,omitempty"`
 	// Relay is the same number for the routes that share the faults of a relay. It is 0 for a route without one.
 	Relay int `json:"relay,omitempty"`
 	// WhyUnjudged is set if the route has no verdict.
 	WhyUnjudged string `json:"why_unjudged,omitempty"`
 	// LeftOut names what follows from the request, and is not judged.
 	LeftOut []string `json:"left_out,omitempty"`
+}
+
+// Way leads from a request to a destination, and to the consumers there.
+type Way struct {
+	// Outbox is empty if the output waits in no table.
+	Outbox []string `json:"outbox,omitempty"`
+	// Sender is empty if the request sends the output itself.
+	Sender      faults.Role   `json:"sender,omitempty"`
+	Destination string        `json:"destination"`
+	Consumers   []faults.Role `json:"consumers,omitempty"`
 }
 
 func mergeRoutes(parts []Result) (merged []Route) {
@@ -51,7 +65,10 @@ func mergeRoutes(parts []Result) (merged []Route) {
 func (r Route) plus(other Route) Route {
 	r.Cells, r.WhyUnjudged = r.Cells+other.Cells, cmp.Or(r.WhyUnjudged, other.WhyUnjudged)
 	if r.Races = max(r.Races, other.Races); len(r.Owes)+len(r.Once) == 0 {
-		r.Decides, r.Owes, r.Once, r.Key, r.Relay = other.Decides, other.Owes, other.Once, other.Key, other.Relay
+		r.Decides, r.Owes, r.Once, r.Key, r.Relay, r.Ways = other.Decides, other.Owes, other.Once, other.Key, other.Relay, other.Ways
+	}
+	if len(other.CellsByProcess) > 0 {
+		r.CellsByProcess = sumCounts(r.CellsByProcess, other.CellsByProcess)
 	}
 	r.LeftOut = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.LeftOut, other.LeftOut))))
 	return r
@@ -88,6 +105,23 @@ func (f Finding) isAtSameLinesAs(other Finding) bool {
 	hasSameLines := f.hasSourceLines() && slices.EqualFunc(f.Places, other.Places, func(p, q Place) bool { return slices.Equal(p.Lines, q.Lines) })
 	lacksCause := f.causeName() == "" || other.causeName() == ""
 	return hasSameLines && (lacksCause || f.causeName() == other.causeName())
+}
+
+// sendsUnstoredFromSameLineAs is true of two dual writes through one function, such as that for all mails. That is where the row belongs,
+// wherever each request commits.
+func (f Finding) sendsUnstoredFromSameLineAs(other Finding) bool {
+	line := f.lineOfDualWrite()
+	return line != SourceLine{} && line == other.lineOfDualWrite()
+}
+
+func (f Finding) lineOfDualWrite() SourceLine {
+	for _, p := range f.Places {
+		sends := p.Action == "published" || p.Action == "sent"
+		if sends && len(p.Lines) > 0 && IsDualWrite(Violation{Sighting: f.sighting().Sighting}) {
+			return p.Lines[0]
+		}
+	}
+	return SourceLine{}
 }
 
 func isCauseInRelay(cause string) bool {

@@ -59,7 +59,7 @@ func TestMergedRoutesAreShown(t *testing.T) {
 	}
 	expect(screen.String(), "2 bugs, with 4 of 6 routes judged", "0 faults not judged", "0 faults not reached", "4 faults lost", "2 faults stuck", "POST /d -> mail 6 faults no bug seen")
 	for _, text := range []string{screen.String(), long.String(), page.String()} {
-		expect(text, "POST /b: lost", "6 faults", "POST /e (it varies)", "PUT /quiet", "POST /d: a file", "batches and overlapping orders")
+		expect(text, "POST /b: lost", "6 faults", "POST /e (it varies)", "PUT /quiet", "POST /d: a file", "batches and overlapping requests")
 	}
 }
 

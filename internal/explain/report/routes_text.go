@@ -156,9 +156,9 @@ func (r Result) routeRemarks() (texts []string) {
 		if r.OnlyRoute != "" {
 			subject = "the route could not"
 		}
-		runs := "batches and overlapping orders"
+		runs := "batches and overlapping requests"
 		if r.HasBatchOfRoutes {
-			runs = "overlapping orders"
+			runs = "overlapping requests"
 		}
 		texts = append(texts, "left out: "+runs+", because "+subject+" be repeated with fresh values")
 	}

@@ -13,9 +13,11 @@ import (
 // WriteScreen writes the short report of a run, which ends with the given lines. All that it leaves out is in the reports
 // of [Write] and [WriteHTML]. It fails only if the write to w fails.
 func WriteScreen(w io.Writer, r Result, color bool, lastLines ...string) error {
+	r = r.inOwnWords()
 	headline := VerdictLine(r.Verdict, fmt.Sprintf("%s %s (%s)", r.Target, r.describeBugCounts(), r.describeEffort()), color)
 	lines := slices.Concat([]string{headline}, BugLines(r, color), paragraphs(
 		slices.Concat(DoubtLines(r), r.nextStepLines()),
+		r.ChangeLines(),
 		slices.Concat(r.testedLines(), r.incidentStatusLines()),
 		r.routeLines(),
 		PathLines(r),
@@ -77,7 +79,7 @@ func (r Result) describeEffort() string {
 // RemarkLines returns the first few things that a user should know, although they break no rule, and the processes that were left out.
 func RemarkLines(r Result) (lines []string) {
 	const maxNotes = 3
-	if r.Blame != "" {
+	if r = r.inOwnWords(); r.Blame != "" {
 		lines = Wrap("", "To blame: "+r.Blame)
 	}
 	texts := noteTexts(r.Notes)

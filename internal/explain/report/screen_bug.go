@@ -41,6 +41,7 @@ func paragraphs(lists ...[]string) (lines []string) {
 
 // BugLines shows each bug and each warning of a result once, with an empty line before it.
 func BugLines(r Result, color bool) (lines []string) {
+	r = r.inOwnWords()
 	bugs := Bugs(r)
 	for _, b := range bugs {
 		if b.severity() == onlyInforms {
@@ -96,7 +97,7 @@ func (b Bug) adviceLines(furtherFaults int) (lines []string) {
 	if b.Incident != "" {
 		lines = labelled("fault", FaultOfVariant(b.Incident))
 	} else if hasUntoldFault {
-		lines = labelled("fault", b.Fault)
+		lines = labelled("fault", b.shownFault())
 	}
 	lines = append(lines, labelled("hop", b.Hop)...)
 	if b.causeName() != "" {
@@ -105,10 +106,24 @@ func (b Bug) adviceLines(furtherFaults int) (lines []string) {
 	} else if b.Logs != "" {
 		lines = append(lines, labelledWhole("logs", shellwords.Join(b.Logs))...)
 	}
-	for _, text := range b.otherSymptoms() {
+	for _, text := range append(b.describeOtherRoutes(), b.otherSymptoms()...) {
 		lines = append(lines, labelled("also", text)...)
 	}
 	return slices.Concat(lines, labelled("note", b.remarks(furtherFaults)), labelledWhole("replay", ReplayLine(b.Violation)))
+}
+
+// describeOtherRoutes names those that have shown the bug too, in at most one text.
+func (b Bug) describeOtherRoutes() []string {
+	var names []string
+	for _, f := range b.others {
+		if f.Route != b.Route && f.Route != "" {
+			names = lists.AppendNew(names, f.Route)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{strings.Join(names, ", ") + ", through the same code"}
 }
 
 // otherSymptoms names the first few other ways in which the bug shows.

@@ -75,7 +75,7 @@ func (r Result) untestedLines() []string {
 		parts = slices.Insert(parts, 0, "applied-once in your consumers, "+r.whyNoConsumerIsJudged())
 	}
 	if len(r.SilentRoutes) > 0 || slices.ContainsFunc(r.Routes, func(x Route) bool { return !x.Key.IsSent() && !x.IsTransaction }) {
-		parts = append(parts, "the retry of a request without a key, which may create a second order")
+		parts = append(parts, "the retry of a request without a key, which may do its work twice")
 	}
 	if r.Events > 1 {
 		parts = append(parts, "the loss of one of an order's events, because their number varies (event.when checks one kind)")

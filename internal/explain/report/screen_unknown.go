@@ -14,7 +14,7 @@ func DoubtLines(r Result) (lines []string) {
 	if w := r.Wrong; w != nil { // it is the cause of all other reasons
 		return slices.Concat(labelled("why", "the step "+w.Step+" is wrong: "+w.What), wrapEach(strings.Repeat(" ", labelWidth), w.Evidence...), labelled("fix", w.Mend))
 	}
-	if r.Verdict != properties.UnknownResult {
+	if r = r.inOwnWords(); r.Verdict != properties.UnknownResult {
 		for _, reason := range firstFew(r.mainUnknownReasons(), maxReasonsBesideBugs) {
 			lines = append(lines, Wrap("", "Not known: "+reason)...)
 		}
@@ -69,6 +69,8 @@ func (r Result) nextStep() (advice, command string) {
 		return "", r.Look
 	case endedBy(ReasonInterrupted):
 		return "Run it again, to its end.", ""
+	case r.awaitsAcceptance():
+		return "If the changes below are intended, accept them, and commit the manifest.", ""
 	case r.Look != "":
 		return lookAtTrial, r.Look
 	case undecided >= 0:

@@ -20,7 +20,7 @@ const maxDetailedViolations = 2
 // name the files that the run wrote, and are printed before the closing notes. Write fails only if the write to w
 // fails.
 func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
-	w = r.spelled(w)
+	w, r = r.spelled(w), r.inOwnWords()
 	var b bytes.Buffer
 	b.WriteString(firstLine(r, applyTerminalStyle(ansiBold, replaceControlChars(r.Target), color), ColorByVerdict(r.Verdict, string(r.Verdict), color)) + "\n")
 	if line := LongOutageLine(r); line != "" {

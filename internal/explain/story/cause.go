@@ -358,5 +358,6 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 	case crashLoop, rowLeftOut, stoppedAfterError, requestKeepsFailing, noRollback, idleAfterError:
 		c.errors.addTo(cause)
 	}
+	c.consumer.nameSettingIn(cause)
 	return cause
 }

@@ -57,3 +57,11 @@ func TestALaterOffsetSkipsARecord(t *testing.T) {
 		expect(t, commit, s.ask(consumerBroker, commit, "").tellLostEffect(history.Backlog{}), cause)
 	}
 }
+
+func TestAFixBeginsWithTheSettingOfItsLibrary(t *testing.T) {
+	for library, want := range map[history.JobLibrary]string{history.Celery: "autoretry_for", history.BullMQ: "attempts: 1000", "": "!In "} {
+		s := cutOffConsumer()
+		s.events[0].Trial.JobLibrary = library
+		expect(t, string(library), s.settle("ack").tellLostEffect(history.Backlog{}), ackBeforeEffect, want, "!acks_late")
+	}
+}

@@ -146,7 +146,9 @@ func (r *Route) addOutputs(events []event, commits []Commit) []event {
 	return lists.Keep(events, func(e event) bool {
 		if r.outputOf(e.eventType) == nil {
 			alike := lists.Keep(events, func(other event) bool { return other.eventType == e.eventType })
-			r.Outputs = append(r.Outputs, Output{Destination: e.Destination.Name, Type: e.eventType, Sender: e.Program, IDFields: idFieldsOf(alike, isStored, tableByNumber)})
+			r.Outputs = append(r.Outputs, Output{
+				Destination: e.Destination.Name, Type: e.eventType, Sender: e.Program, IDFields: idFieldsOf(alike, isStored, tableByNumber), jobLibrary: jobLibraryOf(e.Message),
+			})
 		}
 		if o := r.outputOf(e.eventType); e.isMail() && (len(o.envelopes) == 0 || !o.mayBe(e)) {
 			o.envelopes = append(o.envelopes, e.envelope())

@@ -15,6 +15,7 @@ func (r *Route) Owe(entry manifest.Route) {
 	for _, line := range lists.Keep(entry.Owes, func(line string) bool { return !slices.Contains(seen, line) && !entry.IsWaived(line) }) {
 		owed, _ := manifest.ParseOwed(line) // the manifest's check has read it
 		if !r.hasMoved(owed, entry) {
+			r.LostLines = append(r.LostLines, line)
 			r.oweLost(owed)
 		}
 	}
@@ -38,7 +39,7 @@ func (r *Route) ForgetOutputsOfFirstChange() {
 
 // oweLost adds a line that no longer follows from the request.
 func (r *Route) oweLost(owed manifest.Owed) {
-	if r.HasLostOutput = true; r.outputOf(owed.Type) == nil {
+	if r.outputOf(owed.Type) == nil {
 		r.Outputs = append(r.Outputs, Output{Destination: owed.Destination(), Type: owed.Type, Due: []Decision{{IsAlways: true}}})
 	}
 	if effect, isOfJob := manifest.EffectOfJob(owed.Type); isOfJob {

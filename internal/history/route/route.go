@@ -47,8 +47,8 @@ type Route struct {
 	LeftOut []string
 	// Doubt is set if the route may have a bug that no trial can show. It is a sentence without its subject.
 	Doubt string
-	// HasLostOutput means that the manifest lists something that no longer follows from the request.
-	HasLostOutput bool
+	// LostLines are those of the manifest that no longer follow from the request.
+	LostLines []string
 	// HasGhost means that the request announces a row that it has rolled back, without any fault.
 	HasGhost bool
 	// HasUndoneOutboxRow means that the request rolls back its row in another route's outbox, and has no output.
@@ -116,6 +116,8 @@ type Output struct {
 	// IsEarly means that the request sends or stores one of the messages before it commits the row that the message names.
 	IsEarly bool
 
+	// jobLibrary is empty unless the message is a job of a known library.
+	jobLibrary history.JobLibrary
 	// news has the fields in which a message tells the new value of an updated row.
 	news []newValue
 	// needsMessageID means that a receiver has only the id of the message to recognize a repeat by.
@@ -201,7 +203,7 @@ func (r *Route) Entry() (entry manifest.Route) {
 }
 
 // FailsWithoutFault reports whether the lesson has shown a violation already.
-func (r *Route) FailsWithoutFault() bool { return r.HasLostOutput || r.HasGhost }
+func (r *Route) FailsWithoutFault() bool { return len(r.LostLines) > 0 || r.HasGhost }
 
 // Likeness returns the same text for two routes that owe the same for the same change, and differ in no way that matters to a crash.
 // It leaves out [Output.IsDirect], because a relay inside the app may be done before the answer by chance.

@@ -41,7 +41,7 @@ func TestAListedEffectMayMoveToAStandIn(t *testing.T) {
 	}{{[]string{ofClerk}, false}, {[]string{ofClerk, ofDeputy}, true}, {[]string{placed + " -> consumers.clerk insert others"}, true}} {
 		r := mustLearn(t, lessonServedBy(deputy))
 		r.Owe(manifest.Route{Owes: c.owes})
-		wantEqual(t, fmt.Sprint(c.owes), r.HasLostOutput, c.isLost)
+		wantEqual(t, fmt.Sprint(c.owes), len(r.LostLines) > 0, c.isLost)
 	}
 }
 

@@ -132,7 +132,7 @@ func TestARouteOwesWhatIsSeenOrListedUnlessItIsWaived(t *testing.T) {
 		r.Owe(manifest.Route{Owes: c.listed, Waives: c.waived})
 		wantEqual(t, name, strings.Join(r.Entry().Owes, ", "), strings.Join(c.want, ", "))
 		wantEqual(t, name+", left out", len(r.LeftOut), c.leftOut)
-		wantEqual(t, name+", lost", r.HasLostOutput, c.isLost)
+		wantEqual(t, name+", lost", len(r.LostLines) > 0, c.isLost)
 	}
 }
 

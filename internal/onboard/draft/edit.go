@@ -43,6 +43,26 @@ func Set(text string, key Key, value any) (_ string, ok bool) {
 	return strings.Join(lines, newline) + newline, ok
 }
 
+// Rename gives another name to a key in the mapping of a top-level key, so that [Set] keeps its place and its comments. It leaves a mapping
+// in braces as it is.
+func Rename(text string, parent Key, old, name string) string {
+	lines := strings.Split(text, "\n")
+	start := indexOfKey(lines, "", string(parent))
+	if start < 0 {
+		return text
+	}
+	below := lines[start+1 : endOfEntry(lines, start)]
+	first := slices.IndexFunc(below, hasText)
+	if first < 0 {
+		return text
+	}
+	margin := marginOf(below[first])
+	if at := indexOfKey(below, margin, old); at >= 0 {
+		below[at] = margin + quote(name) + ":" + keyPattern.FindStringSubmatch(below[at])[2]
+	}
+	return strings.Join(lines, "\n")
+}
+
 // setIn edits the lines of one mapping. The margin counts if the mapping has no key yet.
 func setIn(lines []string, margin string, path []string, value any) (_ []string, ok bool) {
 	if first := slices.IndexFunc(lines, hasText); first >= 0 {

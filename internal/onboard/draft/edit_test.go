@@ -2,6 +2,7 @@ package draft
 
 import (
 	"cmp"
+	"strings"
 	"testing"
 )
 
@@ -38,5 +39,16 @@ func TestSetKeepsCommasAndComments(t *testing.T) {
 		if want := "routes:\n" + cmp.Or(c.want, c.before); !ok || got != want {
 			t.Errorf("%s: got\n%swant\n%s", c.name, got, want)
 		}
+	}
+}
+
+func TestARenamedKeyKeepsItsPlaceAndItsComments(t *testing.T) {
+	const text = "other:\r\n  POST /a: 1\r\nroutes:\r\n  # paid\r\n  POST /a: # first\r\n    owes: [x]\r\n"
+	want := strings.Replace(text, "POST /a: #", "'POST /b/{id}': #", 1)
+	if got := Rename(text, "routes", "POST /a", "POST /b/{id}"); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := Rename(text, "routes", "owes", "due"); got != text {
+		t.Errorf("a deeper key was renamed: %q", got)
 	}
 }

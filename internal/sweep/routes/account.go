@@ -26,7 +26,9 @@ func (f *finder) accountForPass() {
 		isMerged := slices.ContainsFunc(f.lessons, func(l *lesson) bool {
 			return l.judged != nil && l.Name == baseName(name) && l.doesAllOf(f.run.Target.Routes[name])
 		})
-		if !isFound && !isMerged && isTested(manifest.EntryOfRoute(f.run.Target.Manifest, name)) {
+		isAccountedFor := isFound || isMerged || f.wasRenamed(name)
+		if !isAccountedFor && isTested(manifest.EntryOfRoute(f.run.Target.Manifest, name)) {
+			f.noteMissingRoute(name)
 			found.Unjudged = append(found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: f.whyMissing(name)})
 		}
 	}
@@ -89,7 +91,7 @@ func (f *finder) unexplained() []string {
 	for _, l := range f.lessons {
 		lessons = append(lessons, l.Activity)
 	}
-	return slices.DeleteFunc(f.background.Unexplained(f.whole, lessons), manifest.Route{Waives: f.run.Target.Requests.Waives}.IsWaived)
+	return slices.DeleteFunc(f.background.Unexplained(f.whole, lessons), f.isWaivedEverywhere)
 }
 
 func isTested(entry manifest.Route) bool {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
@@ -45,7 +46,7 @@ func Entries(found sweep.Routes) map[string]manifest.Route {
 	entries := map[string]manifest.Route{}
 	for _, r := range found.Judged {
 		entry := r.Entry()
-		entry.Decides = nil
+		entry.Decides, entry.Owes = nil, lists.Keep(entry.Owes, func(line string) bool { return !slices.Contains(r.LostLines, line) })
 		if len(route.LinesOf(entry)) > 0 {
 			entries[r.Name] = entry
 		}

@@ -193,7 +193,7 @@ func namesOfKinds(base string, kinds []*lesson, listed map[string]manifest.Route
 }
 
 func (f *finder) add(name string, l *lesson) {
-	entry := manifest.EntryOfRoute(f.run.Target.Manifest, name)
+	entry := f.listedEntry(name, l)
 	leaveOut := func(why string) {
 		f.found.Unjudged = append(f.found.Unjudged, sweep.UnjudgedRoute{Name: name, Why: why})
 	}
@@ -219,6 +219,9 @@ func (f *finder) add(name string, l *lesson) {
 		f.found.Notes = append(f.found.Notes, name+" sends "+r.Outputs[0].Type+" and commits nothing, so no crash can make the two disagree.")
 	default:
 		f.addJudged(name, l, r)
+	}
+	if l.judged != nil && l.judged.Route == r {
+		f.noteOutputs(r, entry)
 	}
 }
 

@@ -169,7 +169,7 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 	case len(f.Trial.Poison) > 0:
 		list.add(f.Noun.The() + "'s log is empty, and no event was due: add an ordinary order of a customer who has no poison order")
 	case f.Log.IgnoredMessageCount > 0:
-		list.addf("event.when in the manifest excludes all %d messages of the %s's log: no event was read", f.Log.IgnoredMessageCount, f.Noun)
+		list.add(f.Log.WhyAllAreIgnored() + ": no event was read")
 	default:
 		list.add(f.Noun.The() + "'s log is empty: " + whyLogIsEmpty(f))
 	}

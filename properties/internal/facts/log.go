@@ -192,6 +192,14 @@ func (l *Log) WhyIncomplete() string {
 	return fmt.Sprintf("messages have disappeared from the %s's log: the %s lost them", l.view.Noun, l.view.Noun)
 }
 
+// WhyAllAreIgnored says why none of the log's messages counts as an event.
+func (l *Log) WhyAllAreIgnored() string {
+	if l.view.Trial.Route != "" {
+		return fmt.Sprintf("the %s's log has only other messages than those that the route owes", l.view.Noun)
+	}
+	return fmt.Sprintf("event.when in the manifest excludes all %d messages of the %s's log", l.IgnoredMessageCount, l.view.Noun)
+}
+
 // WhyEventMayBeHidden says why the order's event may be in the log although the harness did not find it.
 func (l *Log) WhyEventMayBeHidden(order string) string {
 	switch baseline := l.view.Trial.Baseline; {
@@ -202,7 +210,7 @@ func (l *Log) WhyEventMayBeHidden(order string) string {
 	case l.whyOverlooked[order] != "":
 		return l.WhyOverlooked(order)
 	case len(l.EntriesByOrder) == 0 && l.IgnoredMessageCount > 0 && (baseline == nil || baseline.Events[order] == 0):
-		return fmt.Sprintf("event.when in the manifest excludes all %d messages of the %s's log", l.IgnoredMessageCount, l.view.Noun)
+		return l.WhyAllAreIgnored()
 	case l.view.FinalReading(history.LedgerLog).Open:
 		return fmt.Sprintf("a transaction was still open at the %s, and it hides all later messages", l.view.Noun)
 	case len(l.UnknownOrders) > 0:

@@ -94,4 +94,5 @@ for (const block of document.querySelectorAll(".copy")) {
   };
   block.after(button);
 }
+for (const link of document.querySelectorAll("#map a")) link.onclick = () => show(link.hash.slice(1));
 show(location.hash.slice(1));
