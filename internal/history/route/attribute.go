@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 )
 
 // Attribution says which call each row of a trial belongs to, and so what each call owes.
@@ -121,7 +122,16 @@ func (a *Attribution) isNoise(row outboxrow.Change) bool {
 // isOfHandler is true for the commit of a consumer inside the app, which may write the same table as the request.
 func (r *Route) isOfHandler(c Commit, last Call) bool {
 	isBeforeAnswer := last.isAnswered() && last.isOpenAt(c.At)
-	return c.MayBeOfHandler && !r.commitsLate && !isBeforeAnswer
+	// A request that its client has given up may still commit, after a delivery.
+	isLateRequest := !last.isAnswered() && !r.handlerCommitsAlike && r.isLikeRequest(c)
+	return c.MayBeOfHandler && !r.commitsLate && !isBeforeAnswer && !isLateRequest
+}
+
+// isLikeRequest reports whether a commit has the deciding change together with another of the request's.
+func (r *Route) isLikeRequest(c Commit) bool {
+	changes := lists.Map(c.Changes, changeOf)
+	isOfRequest := func(change Change) bool { return change != r.First && slices.Contains(r.footprint, change) }
+	return slices.Contains(changes, r.First) && slices.ContainsFunc(changes, isOfRequest)
 }
 
 func (r *Route) isMark(row outboxrow.Change) bool {

@@ -124,6 +124,19 @@ func TestTheCommitOfAConsumerInTheAppIsNotTheRequests(t *testing.T) {
 	}
 }
 
+func TestARequestMayCommitAfterItsClientHasGivenUp(t *testing.T) {
+	for _, handlerCommitsAlike := range []bool{false, true} {
+		l := shopLesson(1)
+		late := l.Commits[0]
+		late.At, late.MayBeOfHandler = 9, true
+		if handlerCommitsAlike {
+			l.Commits = append(l.Commits, late)
+		}
+		isCommitted := mustLearn(t, l).Attribute([]Call{{Token: "o1", AnsweredAt: NoAnswer}}, []Commit{late}).IsCommitted("o1")
+		wantEqual(t, "it is the request's", isCommitted, !handlerCommitsAlike)
+	}
+}
+
 func TestARouteKeepsTheLastVersionOfARowThatItUpdates(t *testing.T) {
 	l, seat := shopLesson(1), func(id, status string) outboxrow.Change {
 		return rowOf(outboxrow.Update, "seats", id, "status", status)

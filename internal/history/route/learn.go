@@ -107,6 +107,7 @@ func (r *Route) learnRequest(l Lesson, d *decider) {
 	r.Outbox, r.Changes, r.footprint = d.outbox, l.ownChanges(), l.Background.ChangesOf(l.Calls[0], l.Activity)
 	r.firstRowCount = len(lists.Keep(d.writes, func(w write) bool { return changeOf(w.Change) == r.First && !w.isNoise }))
 	r.commitsLate = slices.ContainsFunc(d.writes, func(w write) bool { return w.at > l.Calls[0].AnsweredAt })
+	r.handlerCommitsAlike = slices.ContainsFunc(l.Commits, func(c Commit) bool { return c.At > l.Calls[0].AnsweredAt && r.isLikeRequest(c) })
 }
 
 // ownEvents leaves out what the service sends by itself.

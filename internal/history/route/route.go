@@ -75,6 +75,8 @@ type Route struct {
 	firstRowCount int
 	// commitsLate means that the request's work goes on after its answer.
 	commitsLate bool
+	// handlerCommitsAlike means that a consumer inside the app has made a commit that looks like the request's.
+	handlerCommitsAlike bool
 	// mayLeaveGhost means that a message without an idempotency key precedes its commit.
 	mayLeaveGhost bool
 	// entry is the argument of [Route.Owe].
