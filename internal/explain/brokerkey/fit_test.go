@@ -70,3 +70,15 @@ func TestOnlyAClientThatHasNamedNoTopicMayMissAnUnnamedOne(t *testing.T) {
 		}
 	}
 }
+
+func TestATopicThatKafkaCreatesLateIsSuppliedOnlyIfItsClientHasFailed(t *testing.T) {
+	uses := Uses{{faults.App, frame.Destination{Kind: frame.Topic, Name: "shop", Use: frame.MissedAtFirst}}}
+	for failed, want := range map[faults.Role]int{faults.App: 1, faults.Relay: 0} {
+		if got := uses.AfterFailureOf(failed).Fit(manifest.Broker{Kind: "kafka"}).Broker.Topics; len(got) != want {
+			t.Errorf("after a failure of the %s the topics are %v, want %d", failed, got, want)
+		}
+	}
+	if got := uses.Fit(manifest.Broker{Kind: "kafka"}).Reasons; len(got) > 0 {
+		t.Errorf("without a failure the key does not fit: %v", got)
+	}
+}

@@ -100,6 +100,18 @@ func (list Uses) missing() Uses {
 	return list.with(frame.Missed).where(func(u Use) bool { return !list.with(frame.Declared).ofKind(u.Kind).has(u.Name) })
 }
 
+// AfterFailureOf returns the uses as they count when a role has failed. It may not have asked again for what it has missed at first: in
+// production its topics are there before it starts.
+func (list Uses) AfterFailureOf(role faults.Role) Uses {
+	list = slices.Clone(list)
+	for i, u := range list {
+		if u.Role == role.Base() && u.Use == frame.MissedAtFirst {
+			list[i].Use = frame.Missed
+		}
+	}
+	return list
+}
+
 // MayMissUnnamedTopic reports whether the role has listed all topics, and has not published or created any. A client such as
 // kafka-go looks its topic up in that list, so the name of a missing topic never reaches the broker.
 func (list Uses) MayMissUnnamedTopic(role faults.Role) bool {

@@ -99,6 +99,7 @@ func observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
 		w.Found.Failure, w.Found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.Found.Attempts, targetErr.Attempts...)
 		w.Found.FailedProgram = cmp.Or(targetErr.DatabaseOwner, string(history.ProgramOf(targetErr.Instance)))
+		w.Found.Destinations = w.Found.Destinations.AfterFailureOf(history.ProgramOf(targetErr.Instance))
 		w.Found.HasNeverRun = targetErr.Stage == trial.StageStart
 		if targetErr.LogPath != "" { // a migration fails before the trial has a folder
 			w.Found.LogsDir = cmp.Or(out.LogsDir, filepath.Dir(targetErr.LogPath))

@@ -37,6 +37,8 @@ const (
 	Declared DestinationUse = "declared"
 	// Missed means that the broker told the client that the destination does not exist.
 	Missed DestinationUse = "missed"
+	// MissedAtFirst is like Missed, but the broker has begun to create the destination, and a client that asks again finds it.
+	MissedAtFirst DestinationUse = "missed at first"
 	// Conflicted means that the broker refused a declaration, because the destination exists with other settings.
 	Conflicted DestinationUse = "conflicted"
 	// Called means that another client answered a request to a subject, so no stream may store that subject.

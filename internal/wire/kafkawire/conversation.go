@@ -127,10 +127,12 @@ func (c *Conversation) readResponse(f []byte, size int) error {
 	var missed []frame.Destination
 	if decoded, ok := r.(*kmsg.MetadataResponse); ok {
 		c.link.recordTopicNames(decoded)
+		use := frame.MissedAtFirst
 		if p.createsNoTopics {
 			c.link.recordMissingTopics(decoded)
-			missed = missedIn(decoded)
+			use = frame.Missed
 		}
+		missed = missedIn(decoded, use)
 	}
 	switch p.apiKey {
 	case kmsg.Produce:

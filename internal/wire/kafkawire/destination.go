@@ -7,12 +7,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// missedIn returns the topics that a response to a metadata request calls unknown. The request must not have allowed
-// the broker to create them.
-func missedIn(r *kmsg.MetadataResponse) (list []frame.Destination) {
+// missedIn returns the topics that a response to a metadata request calls unknown.
+func missedIn(r *kmsg.MetadataResponse, use frame.DestinationUse) (list []frame.Destination) {
 	for _, t := range r.Topics {
 		if t.Topic != nil && t.ErrorCode == kerr.UnknownTopicOrPartition.Code && len(list) < maxMissingTopics {
-			list = append(list, frame.Destination{Kind: frame.Topic, Name: *t.Topic, Use: frame.Missed})
+			list = append(list, frame.Destination{Kind: frame.Topic, Name: *t.Topic, Use: use})
 		}
 	}
 	return list
