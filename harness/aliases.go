@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
+	"github.com/outboxtest/outboxtest/internal/spec/routechange"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
@@ -26,39 +27,42 @@ type InputError = sweep.InputError
 
 // These are the parts of a [Result]. The file docs/reference/json.md describes each of them.
 type (
-	Points      = report.Points
-	Quick       = report.Quick
-	Hop         = report.Hop
-	HopKind     = history.HopKind // what a hop does, whichever process does it
-	PathStep    = report.PathStep
-	Operation   = report.Operation
-	Route       = report.Route
-	Clock       = report.Clock
-	StepKind    = eventpath.Kind // what a step of the path does for the event
-	Property    = report.Property
-	Violation   = report.Violation
-	More        = report.More
-	Reproduced  = report.Reproduced
-	Place       = report.Place
-	SourceLine  = report.SourceLine
-	Shrunk      = report.Shrunk
-	Holds       = report.Holds
-	Seen        = report.Seen
-	Sighting    = report.Sighting
-	Crashes     = report.Crashes
-	CrashCount  = report.CrashCount
-	Environment = report.Environment
-	LeftOut     = report.LeftOut
-	Unreached   = report.Unreached
-	Explored    = report.Explored
-	Row         = report.Row
-	Cell        = report.Cell
-	Status      = report.Status
-	Size        = report.Size
-	WrongStep   = report.WrongStep
-	Starts      = report.Starts
-	StartCount  = report.StartCount
-	StartCause  = report.StartCause
+	Points          = report.Points
+	Quick           = report.Quick
+	Hop             = report.Hop
+	HopKind         = history.HopKind // what a hop does, whichever process does it
+	PathStep        = report.PathStep
+	Operation       = report.Operation
+	Route           = report.Route
+	Way             = report.Way         // leads from a route to one destination
+	RouteChange     = routechange.Change // how a route differs from the manifest
+	RouteChangeKind = routechange.Kind
+	Clock           = report.Clock
+	StepKind        = eventpath.Kind // what a step of the path does for the event
+	Property        = report.Property
+	Violation       = report.Violation
+	More            = report.More
+	Reproduced      = report.Reproduced
+	Place           = report.Place
+	SourceLine      = report.SourceLine
+	Shrunk          = report.Shrunk
+	Holds           = report.Holds
+	Seen            = report.Seen
+	Sighting        = report.Sighting
+	Crashes         = report.Crashes
+	CrashCount      = report.CrashCount
+	Environment     = report.Environment
+	LeftOut         = report.LeftOut
+	Unreached       = report.Unreached
+	Explored        = report.Explored
+	Row             = report.Row
+	Cell            = report.Cell
+	Status          = report.Status
+	Size            = report.Size
+	WrongStep       = report.WrongStep
+	Starts          = report.Starts
+	StartCount      = report.StartCount
+	StartCause      = report.StartCause
 )
 
 // These are the parts of a [Result] with incidents.

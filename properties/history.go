@@ -31,6 +31,7 @@ type (
 	Destination      = brokers.Kind        // the kind of a destination at which messages end
 	NamedDestination = history.Destination // one of several destinations
 	Source           = history.Source      // where the events for such a destination come from
+	JobLibrary       = history.JobLibrary  // a library for job queues that the traffic has shown
 	LearnedHop       = history.LearnedHop  // what a fault-free trial has shown of a relay or a consumer
 	HopKind          = history.HopKind     // what such a hop does
 	DatabaseKind     = databases.Kind      // the kind of the trial's database

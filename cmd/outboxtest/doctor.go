@@ -43,6 +43,7 @@ Then it tries TARGET step by step, without any fault. It checks that:
   - the relay starts, and one event reaches the broker and can be read;
   - each consumer applies the event;
   - all connections go through the proxies.
+If TARGET has routes, it repeats each of them in place of the order, and prints its hops.
 It stops at the first step that fails, and says how to fix it.
 
 Next it does the fault-free runs. A sweep can only test what these runs show. Last,

@@ -342,7 +342,7 @@ func (r *Run) addRoutes(out *report.Result) {
 func (r *Run) lineOf(route *trial.Route) report.Route {
 	entry := route.Entry()
 	line := report.Route{Name: route.Name, Decides: entry.Decides, Owes: entry.Owes, Once: entry.Once, Key: route.KeyKind(), LeftOut: route.LeftOut}
-	line.IsTransaction, line.Line = route.IsTransaction(), r.routes.LineByRoute[route.Name]
+	line.IsTransaction, line.Line, line.Subjects = route.IsTransaction(), r.routes.LineByRoute[route.Name], route.Subjects()
 	for _, run := range r.runsOf(route) {
 		line.WhyUnjudged = cmp.Or(line.WhyUnjudged, r.whyLeftOut(run.Name))
 		if _, isRecorded := r.Recorder.recordingOfRun(run.Name); isRecorded && run.Scenario.Races() {

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -181,9 +182,19 @@ func (r Result) violationInOwnWords(v Violation) Violation {
 	if v.Story != nil {
 		w.isNumbered = len(v.Story.Ledgers) > 1
 		v.Story = w.storyFor(*v.Story)
+		v.Story.Sentences = append(v.Story.Sentences, r.describeMailsOf(v.Route)...)
 	}
 	v.rawSummary, v.Summary, v.Evidence, v.shownOrder = v.Summary, w.reword(v.Summary), lists.Map(v.Evidence, w.reword), w.reword(v.Order)
 	return v
+}
+
+// describeMailsOf returns at most one sentence. All mails have one type, so only its subject tells the owner which mail is meant.
+func (r Result) describeMailsOf(route string) []string {
+	i := slices.IndexFunc(r.Routes, func(x Route) bool { return x.Name == route && len(x.Subjects) > 0 })
+	if i < 0 {
+		return nil
+	}
+	return []string{"This route mails " + strings.Join(lists.Map(r.Routes[i].Subjects, strconv.Quote), " and ") + "."}
 }
 
 func (w wording) storyFor(s story.Story) *story.Story {

@@ -57,6 +57,18 @@ func TestNoReportOfARouteSpeaksOfOrdersOrInstances(t *testing.T) {
 	}
 }
 
+func TestABugNamesTheMailsOfItsOwnRoute(t *testing.T) {
+	for route, isNamed := range map[string]bool{"POST /signup": true, "POST /likes": false} {
+		r := resultWithLossIn(killOfApp, "no-outbox-row", route)
+		r.Routes = []Route{{Name: "POST /signup", Subjects: []string{"Confirm the order"}}, {Name: "POST /likes"}}
+		r.Properties[0].Violations[0].Story = &story.Story{Sentences: []string{"o1 was committed."}}
+		var b strings.Builder
+		if err := WriteScreen(&b, r, false); err != nil || strings.Contains(b.String(), `mails "Confirm the order".`) != isNamed {
+			t.Errorf("%s: %v in\n%s", route, err, &b)
+		}
+	}
+}
+
 func TestDualWritesFromOneLineAreOneBug(t *testing.T) {
 	for secondLine, want := range map[int]int{138: 1, 150: 2} {
 		r := resultWithLossIn(killOfApp, "published-uncommitted", "POST /a", "POST /b")

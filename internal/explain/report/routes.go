@@ -16,6 +16,8 @@ type Route struct {
 	Decides []string `json:"decides,omitempty"`
 	Owes    []string `json:"owes,omitempty"`
 	Once    []string `json:"once,omitempty"`
+	// Subjects are those of its mails.
+	Subjects []string `json:"subjects,omitempty"`
 	// Key says what has shown that the request has a key. It is empty if nothing has.
 	Key history.KeyKind `json:"key,omitempty"`
 	// IsTransaction means that the route is a transaction of the tests. The code that writes it has got no faults.
@@ -66,6 +68,7 @@ func (r Route) plus(other Route) Route {
 	r.Cells, r.WhyUnjudged = r.Cells+other.Cells, cmp.Or(r.WhyUnjudged, other.WhyUnjudged)
 	if r.Races = max(r.Races, other.Races); len(r.Owes)+len(r.Once) == 0 {
 		r.Decides, r.Owes, r.Once, r.Key, r.Relay, r.Ways = other.Decides, other.Owes, other.Once, other.Key, other.Relay, other.Ways
+		r.Subjects = other.Subjects
 	}
 	if len(other.CellsByProcess) > 0 {
 		r.CellsByProcess = sumCounts(r.CellsByProcess, other.CellsByProcess)

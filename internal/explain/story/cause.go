@@ -87,7 +87,8 @@ func causeRules(c causeChecks) []causeRule {
 	jobs := jobChecks{c.publisher, c.consumer}
 	return slices.Concat(resentChecks{c.app.trace}.causeRules(), jobs.rulesFirst(), c.app.rulesOfRoutes(), c.operation.rulesFirst(), failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), repeatChecks{c.rows}.causeRules(), receiverChecks{c.app.trace}.causeRules(c.database.Noun),
 		callChecks{settlementChecks{c.consumer}}.causeRules(), transactionChecks{c.app, c.publisher, c.consumer}.causeRules(), generalRules(c), c.setup.rulesLast(), sagaChecks{c.app.trace}.causeRules(),
-		settlementChecks{c.consumer}.causeRules(), unpublishedChecks{c.publisher}.causeRules(c.database.Noun), duplicateChecks{c.rows}.causeRules(), c.app.directSendRules(), rulesForOtherDestinations(c.app.trace), jobs.rulesLast())
+		settlementChecks{c.consumer}.causeRules(), unpublishedChecks{c.publisher}.causeRules(c.database.Noun), duplicateChecks{c.rows}.causeRules(), c.app.directSendRules(), rulesForOtherDestinations(c.app.trace), jobs.rulesLast(),
+		repeatChecks{c.rows}.rulesLast())
 }
 
 // generalRules returns the rules for any trial, in the order in which they are tried. Each check requires complete evidence,
@@ -129,7 +130,7 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, publisher.droppedAsDuplicate, Cause{"taken-for-a-repeat", fmt.Sprintf("The %s treats the event as a duplicate of another message, so it acknowledges and drops it.", c.noun), "Give each event its own deduplication id or sequence number. Do not share one within a batch or a customer."}},
 		{lost, app.omittedOutboxRow, rowLeftOutCause()},
 		{lost, app.hasNoOutbox, noRow},
-		{lost, publisher.markedSentBeforePublish, Cause{"marked-before-publish", fmt.Sprintf("The row is marked as sent before the %s has the event.", c.noun), "Publish, wait for the acknowledgement, then mark the row. A claim on a row must expire."}},
+		{lost, publisher.markedSentBeforePublish, Cause{markedBeforePublish, fmt.Sprintf("The row is marked as sent before the %s has the event.", c.noun), "Publish, wait for the acknowledgement, then mark the row. A claim on a row must expire."}},
 		{lost, publisher.markedSentBeforeBrokerCommit, Cause{"marked-before-broker-commit", "The row is marked as sent while its event is still in an open broker transaction.", fmt.Sprintf("Commit the %s transaction first, then mark the row.", c.noun)}},
 		publisher.markedForSomeRule(),
 		{lost, c.errors.publisherGaveUpAfterRefusal, gaveUp}, // only an injected error matches, so no earlier violation changes its cause
@@ -194,6 +195,11 @@ func generalRules(c causeChecks) []causeRule {
 	return slices.Concat(slices.Insert(rules, firstAboutErrors, c.poison.causeRules(c.noun)...), c.rows.causeRules(),
 		reconnect.causeRules(c.noun, db), pathChecks{publisher}.causeRules(noRow))
 }
+
+const (
+	markedBeforePublish = "marked-before-publish"
+	turnOnConfirms      = "Turn on publisher confirms for the channel, and wait for each. "
+)
 
 func publishedUncommitted() Cause {
 	return Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", useOneTransaction}
@@ -347,15 +353,21 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 		} else if c.probes.cameWithNextOrder() {
 			cause.What, cause.Mend = "After a broken connection the relay keeps running, but does not query "+c.database.Noun+" until the next order.", "Poll again soon after every error."
 		}
+	case markedBeforePublish:
+		// A client that waits for no answer may send from its buffer after the mark, although the code publishes first.
+		if c.publisher.publishesWithoutConfirms() {
+			cause.What = fmt.Sprintf("The row is marked as sent although the %s has not confirmed the event.", c.noun)
+			cause.Mend = turnOnConfirms + "Mark the row only after that."
+		}
 	case markedWithoutAck: // the name stays, because lists of known failures have it
 		if c.publisher.gaveUpAfterAttempts() {
 			cause.What = fmt.Sprintf("After failed attempts the row is given up or marked as sent, although the %s never acknowledged the event.", c.noun) + c.publisher.attempts().describe()
 			cause.Mend = "Retry for as long as an outage can last. If giving up is the design, say so with limits.gives-up."
 		} else if c.publisher.publishesWithoutConfirms() {
-			cause.Mend = "Turn on publisher confirms for the channel, and wait for each. " + cause.Mend
+			cause.Mend = turnOnConfirms + cause.Mend
 		}
 		c.errors.addTo(cause)
-	case crashLoop, rowLeftOut, stoppedAfterError, requestKeepsFailing, noRollback, idleAfterError:
+	case crashLoop, rowLeftOut, rowNeverMarked, stoppedAfterError, requestKeepsFailing, noRollback, idleAfterError:
 		c.errors.addTo(cause)
 	}
 	c.consumer.nameSettingIn(cause)

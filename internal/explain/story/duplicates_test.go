@@ -57,6 +57,11 @@ func TestTheCausesOfDuplicatesAndOfUnstoredEvents(t *testing.T) {
 		reading := history.Event{Seq: len(s.events) + 1, Kind: history.KindLedger, Ledger: &history.Ledger{Name: history.LedgerLog, Log: log, Final: true}}
 		return ExplainViolation(append(s.events, reading), properties.ComesToRest, properties.Violation{Order: "o1", Summary: "again under new ids"})
 	}
+	endless := func(s *script) *Story {
+		s.repeat(func(s *script) { s.publish("o1", "") }).tell(properties.ComesToRest, "", "")
+		history.NewView(s.events).Drain.Drain.Restless = "eo1"
+		return ExplainViolation(s.events, properties.ComesToRest, properties.Violation{Order: "o1"})
+	}
 	copied := func(sqlError string) *Story {
 		s := newScript().place("o1").publish("o1", "").ask(relayDB, "update outbox", sqlError).publish("o1", "")
 		s.tell(properties.OneOwner, "", "")
@@ -69,6 +74,7 @@ func TestTheCausesOfDuplicatesAndOfUnstoredEvents(t *testing.T) {
 		{newScript().place("o1").publish("o1", "").publish("o1", "").tell(properties.OneOwner, "", ""), "polls-overlap"},
 		{sendDirectly(newScript().place("o1"), "eo1").publish("o1", "").tell(properties.OneOwner, "", ""), "two-senders"},
 		{resent("insert outbox"), "sent-row-written-again"}, {resent("insert attempts"), "resent-with-new-ids"},
+		{endless(newScript().place("o1")), rowNeverMarked}, {endless(newScript().place("o1").publish("o1", "").mark()), ""},
 		{copied("40001"), "resent-after-database-error"}, {copied(""), "sent-row-taken-again"},
 		{requeued("23505"), "duplicate-taken-for-error"}, {requeued(""), "duplicate-requeued"},
 		{withLines("outbox"), noOutboxRow}, {withLines("lines"), ""},

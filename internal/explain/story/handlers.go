@@ -62,7 +62,7 @@ func (c handlerChecks) rulesFor(general []causeRule) []causeRule {
 		return general
 	}
 	needsPublish := []string{
-		"marked-before-publish", markedWithoutAck, gaveUpAfterError, "position-before-publish", "publishing-stopped", "deleted-unpublished", "id-not-exact", "new-id-for-a-repeat",
+		markedBeforePublish, markedWithoutAck, gaveUpAfterError, "position-before-publish", "publishing-stopped", "deleted-unpublished", "id-not-exact", "new-id-for-a-repeat",
 	}
 	general = slices.DeleteFunc(general, func(r causeRule) bool { return slices.Contains(needsPublish, r.Name) })
 	// A wrong mark explains a loss at the same place in the order of the rules as it does with a broker.

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -34,4 +35,15 @@ func TestAConsumerThatKeepsItsBrokenConnection(t *testing.T) {
 	requeues := func(s *script) { s.settle("nack").deliver("o1") }
 	expect(t, "no new connection", cutOffConsumer().repeat(requeues).tellStalledEffect(), "database-not-reconnected")
 	expect(t, "a new connection", cutOffConsumer().ask(consumerDB, "connect", "").repeat(requeues).tellStalledEffect(), "")
+}
+
+func TestAPublisherWithoutConfirmsIsNotToldThatItMarksFirst(t *testing.T) {
+	for request, want := range map[string]string{"exchange.declare": "has not confirmed the event", "confirm.select": "marked as sent before"} {
+		s := newScript().ask(relayBroker, "channel.open", "").ask(relayBroker, request, "").place("o1").commit(relayDB, "o1", "update outbox").pending(0)
+		s.send(relayBroker, history.WireRequest, history.Wire{Label: "publish", Order: "o1", EventID: "eo1"}).fault(faults.Kill, relayBroker)
+		cause := s.tell(properties.NoLostEvent, "", history.Lost).Cause
+		if cause == nil || cause.Name != markedBeforePublish || !strings.Contains(cause.What, want) {
+			t.Errorf("after %s the cause is %+v, want %q in it", request, cause, want)
+		}
+	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// repeatChecks holds the checks for endless copies with new ids, and for a copy that neither a fault nor a race explains.
+// repeatChecks holds the checks for endless copies, and for a copy that neither a fault nor a race explains.
 // No earlier release reported either, so their rules may come before the others.
 type repeatChecks struct{ rows rowChecks }
 
@@ -30,8 +30,28 @@ func (c repeatChecks) causeRules() []causeRule {
 	}
 }
 
+const rowNeverMarked = "row-never-marked"
+
+// rulesLast come after the rules that say why a mark fails.
+func (c repeatChecks) rulesLast() []causeRule {
+	return []causeRule{
+		{properties.ComesToRest, c.isNeverMarked, Cause{rowNeverMarked, "The relay never marks the row as sent, so it publishes the event again and again.",
+			"After the publish, mark or delete the row, or save the relay's position. Commit that change, and check that it has succeeded."}},
+	}
+}
+
 func (c repeatChecks) summaryHas(text string) bool {
 	return strings.Contains(c.rows.violationSummary, text)
+}
+
+// isNeverMarked reports whether the copies never ended, and no later commit has changed any row of the outbox.
+func (c repeatChecks) isNeverMarked() bool {
+	p := c.rows.publisher
+	changesOutbox := func(r history.Changed) bool { return !r.Adds() && slices.Contains(p.outboxTables, r.Table) }
+	hasMark := func(tx history.Transaction) bool {
+		return tx.At > p.trace.orderCommit.At && slices.ContainsFunc(tx.Changes(), changesOutbox)
+	}
+	return p.trace.drain.Restless != "" && len(p.outboxTables) > 0 && !slices.ContainsFunc(p.trace.view.Commits(), hasMark)
 }
 
 func (c repeatChecks) isUnprovoked() bool { return c.summaryHas("no fault was injected") }

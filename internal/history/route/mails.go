@@ -15,26 +15,40 @@ import (
 // envelope is what stays the same when a mail is sent for another request of the same kind.
 type envelope struct {
 	recipient string
-	// words are those of the subject.
-	words []string
+	subject   string
 }
 
 var (
 	subjectWordPattern = lazyregexp.New(`[\pL\pN]+`)
 	freshPrefixPattern = lazyregexp.New(`^.*\d`)
+	valuePattern       = lazyregexp.New(`\S*\d\S*`)
 )
 
 func (e event) isMail() bool { return e.Destination.isFinal() && !e.Destination.takesCalls() }
 
 func (e event) envelope() envelope {
-	return envelope{e.Topic, subjectWordPattern.FindAllString(strings.Join(e.Header["Subject"], " "), -1)}
+	return envelope{e.Topic, strings.Join(e.Header["Subject"], " ")}
+}
+
+func (v envelope) words() []string { return subjectWordPattern.FindAllString(v.subject, -1) }
+
+// Subjects returns those of the route's mails. Words with a digit are left out, because an id or a code is new in each trial.
+func (r *Route) Subjects() (subjects []string) {
+	for _, o := range r.Outputs {
+		for _, v := range o.envelopes {
+			if v.subject != "" {
+				subjects = lists.AppendNew(subjects, valuePattern.ReplaceAllString(v.subject, "…"))
+			}
+		}
+	}
+	return subjects
 }
 
 // hasSubjectOf allows half of the words without a digit to differ, such as a month. A fresh value begins with its order, such as o1.
 func (v envelope) hasSubjectOf(known envelope) bool {
-	fixed := lists.Keep(known.words, func(word string) bool { return !strings.ContainsAny(word, "0123456789") })
+	fixed := lists.Keep(known.words(), func(word string) bool { return !strings.ContainsAny(word, "0123456789") })
 	shared := lists.Keep(fixed, func(word string) bool {
-		return slices.ContainsFunc(v.words, func(own string) bool { return own == word || freshPrefixPattern.ReplaceAllString(own, "") == word })
+		return slices.ContainsFunc(v.words(), func(own string) bool { return own == word || freshPrefixPattern.ReplaceAllString(own, "") == word })
 	})
 	return 2*len(shared) >= len(fixed)
 }
