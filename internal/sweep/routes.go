@@ -39,6 +39,8 @@ type Routes struct {
 	Changes []routechange.Change
 	// WarningsOfTests are about the code that has run in the tests' own process.
 	WarningsOfTests []report.Violation
+	// HasDoubtfulSplit means that the lines of the tests may show another.
+	HasDoubtfulSplit bool
 	// LineByRoute has the line that stores the event of a transaction, if it is known.
 	LineByRoute map[string]*report.SourceLine
 	// LearnRest is set if only the suspects have been learned, see [Options.TriesSuspectsFirst]. It returns all routes.
@@ -78,6 +80,9 @@ func (r *Run) UseRoutes(routes Routes) {
 	if manifest.HasOnlyRoutes(r.Target.Manifest) && len(routes.Judged) > 0 {
 		r.routes.lead = routes.Judged[max(0, slices.IndexFunc(routes.Judged, func(x *trial.Route) bool { return x.Repeated != nil }))]
 		r.Baselines.defaultRoute = r.routes.lead.Name
+		if why := r.routes.lead.WhyNeverOverlapping(); why != "" {
+			r.notes.add(properties.Note{Text: "No trial shows whether the relay skips an event that commits after a newer one: " + why + "."})
+		}
 	}
 	for _, text := range routes.Notes {
 		r.notes.add(properties.Note{Text: text})
@@ -155,7 +160,8 @@ const whyNoOrder = "no route can be repeated with fresh values"
 // withRouteRuns returns the runs of the orders, if there are orders, and then one for each route.
 func (r *Run) withRouteRuns(ofOrders []plan.Run) (runs []plan.Run) {
 	for _, run := range ofOrders {
-		if run.Scenario.Route = r.Baselines.defaultRoute; r.hasOrder() {
+		isLeftOut := run.Scenario.Overlaps() && r.routes.lead != nil && !r.routes.lead.MayOverlap()
+		if run.Scenario.Route = r.Baselines.defaultRoute; r.hasOrder() && !isLeftOut {
 			runs = append(runs, run)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/route"
+	"github.com/outboxtest/outboxtest/internal/history/transaction"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -96,6 +97,8 @@ func WhyRouteDoesNotFit(r *Route, s scenario.Scenario) string {
 		return r.Name + " has no key and no call of its own, so a second request is a second order"
 	case len(placed) > 1 && r.Repeated == nil:
 		return "it has several orders, and " + r.Name + " cannot be repeated with fresh values"
+	case s.Overlaps() && !r.MayOverlap():
+		return r.WhyNeverOverlapping()
 	case len(s.PoisonOrders()) > 0 || s.Watch != "":
 		return "a poison order and the alarm need an order's token, which only app.place gives"
 	}
@@ -134,3 +137,17 @@ func (j *Job) ObserveRequestsWith(ctx context.Context, options Options, use Obse
 
 // IsTransaction reports whether the route commits what the tests have committed, so that the app gets no request.
 func (r *Route) IsTransaction() bool { return r.Request.Kind() == manifest.RequestTransaction }
+
+// MayOverlap is [transaction.Script.MayOverlap], and true for a request.
+func (r *Route) MayOverlap() bool {
+	script, isScript := manifest.TransactionOf(r.Request).(*transaction.Script)
+	return !isScript || script.MayOverlap()
+}
+
+// WhyNeverOverlapping is [transaction.Script.WhyNeverOverlapping] for a route that can be repeated, and otherwise "".
+func (r *Route) WhyNeverOverlapping() string {
+	if script, isScript := manifest.TransactionOf(r.Request).(*transaction.Script); isScript && r.Repeated != nil {
+		return script.WhyNeverOverlapping()
+	}
+	return ""
+}

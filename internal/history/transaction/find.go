@@ -26,6 +26,8 @@ type Log struct {
 type Commit struct {
 	At      time.Time
 	Changes []outboxrow.Change
+	// WasOpenAtPrevious means that the transaction had already written when the previous one committed.
+	WasOpenAtPrevious bool
 }
 
 // Findings are what the logs show.
@@ -42,7 +44,7 @@ type Findings struct {
 	CommitCount int
 }
 
-// Split is an event whose row has always been committed by itself, next to the change that it is about.
+// Split is an event whose row has always been committed by itself, and here next to the change that it is about.
 type Split struct {
 	// Route is the name of the event's script.
 	Route, Outbox string
@@ -52,6 +54,8 @@ type Split struct {
 	EventAt, ChangeAt time.Time
 	// IsEventFirst means that the change has followed.
 	IsEventFirst bool
+	// IsDoubtful means that a test may well have arranged the two commits, so that only their lines can tell.
+	IsDoubtful bool
 }
 
 // Change is such as "insert orders".
@@ -64,8 +68,9 @@ func (s Split) String() string {
 
 // commit is a transaction with its place in a log.
 type commit struct {
-	at   time.Time
-	rows []row
+	at                time.Time
+	rows              []row
+	wasOpenAtPrevious bool
 	// before and after may be nil.
 	before, after *commit
 	// name is "" unless it adds a row that may be an event.
@@ -110,9 +115,7 @@ func Find(logs []Log, sent []Sent, s *Schema) (found Findings) {
 		}
 		found.Scripts = append(found.Scripts, s.newScript(c))
 		variants = append(variants, variantsOf(c, byName[c.name])...)
-		if split, isSplit := s.splitOf(byName[c.name], countByKind); isSplit {
-			found.Splits = append(found.Splits, split)
-		}
+		found.Splits = append(found.Splits, s.splitsOf(byName[c.name], countByKind)...)
 	}
 	found.Scripts = append(found.Scripts, lists.Map(variants, s.newScript)...)
 	return found
@@ -149,7 +152,7 @@ func variantsOf(sample *commit, alike []*commit) (variants []*commit) {
 func (s *Schema) link(log Log) (own []*commit) {
 	lastBySchema := map[string]*commit{}
 	for i, logged := range log.Commits {
-		c := &commit{at: logged.At, rows: s.rowsOf(logged.Changes)}
+		c := &commit{at: logged.At, rows: s.rowsOf(logged.Changes), wasOpenAtPrevious: logged.WasOpenAtPrevious}
 		if len(c.rows) == 0 {
 			continue
 		}
@@ -298,23 +301,35 @@ func (s *Schema) rowNamedBy(c, other *commit) (_ row, isNamed bool) {
 	return row{}, false
 }
 
-// splitOf takes all commits of one event. A test's fixtures are committed without the event too, so they are no split.
-func (s *Schema) splitOf(alike []*commit, countByKind map[string]int) (_ Split, isSplit bool) {
+// splitsOf takes all commits of one event, and returns some pairs of commits, the doubtful ones last. A test's fixtures are
+// committed without the event too, so only a change that the event has always accompanied leaves no doubt.
+func (s *Schema) splitsOf(alike []*commit, countByKind map[string]int) (splits []Split) {
+	const maxPairsOfKind = 8
+	if slices.ContainsFunc(alike, func(c *commit) bool { return !c.isAlone() }) {
+		return nil
+	}
 	for _, isEventFirst := range []bool{false, true} {
-		var splits []Split
-		countOfNeighbours := map[string]int{}
+		splitsByKind, count := map[string][]Split{}, 0
 		for _, c := range alike {
 			if split, isBeside := s.splitBeside(c, isEventFirst); isBeside {
-				splits = append(splits, split)
-				countOfNeighbours[c.neighbour(isEventFirst).kind]++
+				kind := c.neighbour(isEventFirst).kind
+				splitsByKind[kind], count = append(splitsByKind[kind], split), count+1
 			}
 		}
-		maps.DeleteFunc(countOfNeighbours, func(kind string, count int) bool { return count == countByKind[kind] })
-		if len(splits) == len(alike) && len(countOfNeighbours) == 0 {
-			return splits[len(splits)-1], true
+		isAlways := count == len(alike)
+		for kind, ofKind := range splitsByKind {
+			isAlways = isAlways && len(ofKind) == countByKind[kind]
+		}
+		for _, kind := range slices.Sorted(maps.Keys(splitsByKind)) {
+			ofKind := splitsByKind[kind]
+			for _, split := range ofKind[max(0, len(ofKind)-maxPairsOfKind):] {
+				split.IsDoubtful = split.IsDoubtful || !isAlways
+				splits = append(splits, split)
+			}
 		}
 	}
-	return Split{}, false
+	slices.SortStableFunc(splits, func(a, b Split) int { return lists.TrueFirst(!a.IsDoubtful, !b.IsDoubtful) })
+	return splits
 }
 
 // neighbour may return nil.
@@ -328,12 +343,14 @@ func (c *commit) neighbour(isLater bool) *commit {
 // splitBeside looks for the change that an event names in the commit next to it.
 func (s *Schema) splitBeside(c *commit, isEventFirst bool) (_ Split, isFound bool) {
 	neighbour := c.neighbour(isEventFirst)
-	if !c.isAlone() || neighbour == nil || neighbour.name != "" {
+	if neighbour == nil || neighbour.name != "" {
 		return Split{}, false
 	}
 	named, isNamed := s.rowNamedBy(c, neighbour)
+	// An update after the event may be the effect of its handler, unless its transaction was open before the event existed.
+	mayBeEffect := isEventFirst && !named.Adds() && !neighbour.wasOpenAtPrevious
 	return Split{
 		Route: c.name, Outbox: c.events()[0].Table, ChangeKind: named.Kind, ChangedTable: named.Table,
-		EventAt: c.at, ChangeAt: neighbour.at, IsEventFirst: isEventFirst,
-	}, isNamed && (named.Adds() || !isEventFirst)
+		EventAt: c.at, ChangeAt: neighbour.at, IsEventFirst: isEventFirst, IsDoubtful: mayBeEffect,
+	}, isNamed
 }

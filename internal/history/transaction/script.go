@@ -19,10 +19,12 @@ type Script struct {
 	rows, fixtures   []row
 	// isRenumbered has the indexes of the rows whose keys the server gives. The values have a [placeholder] for each.
 	isRenumbered map[int]bool
+	// isIncidental has the indexes of the updates that a repeat leaves out in place of waiting for their rows.
+	isIncidental map[int]bool
 	// generatedIDs are replaced at each commit, and uniqueTexts at each but the first of a trial.
-	generatedIDs, uniqueTexts []string
-	idCount                   *atomic.Int64
-	hasOutboxRow, isAlone     bool
+	generatedIDs, uniqueTexts        []string
+	idCount                          *atomic.Int64
+	hasOutboxRow, isAlone, lacksLock bool
 }
 
 // placeholderMark is of a private use area, so no test has a reason to store it.
@@ -33,7 +35,7 @@ func placeholder(rowIndex int) string { return fmt.Sprint(placeholderMark, rowIn
 func (s *Schema) newScript(c *commit) *Script {
 	script := &Script{
 		name: c.name, eventTable: c.events()[0].Table, idCount: &s.idCount, writer: newWriter(c), fixtures: fixturesOf(c),
-		isRenumbered: map[int]bool{}, hasOutboxRow: c.events()[0].isInOutbox(), isAlone: c.isAlone(),
+		isRenumbered: map[int]bool{}, isIncidental: map[int]bool{}, hasOutboxRow: c.events()[0].isInOutbox(), isAlone: c.isAlone(),
 	}
 	rows := lists.Keep(c.rows, func(r row) bool { return r.Kind != outboxrow.Truncate })
 	// An event that is seen to name no row may name one in an encoding.
@@ -44,7 +46,7 @@ func (s *Schema) newScript(c *commit) *Script {
 		isCounted := r.Kind == outboxrow.Insert && slices.Contains(r.table.Counted, r.key().Name)
 		mayGetNumber := r.isInOutbox() || isReadable && s.areAllMentionsClear(rows, mentions, i)
 		mayGetTexts := isReadable || r.isInOutbox() && !isBinary(r)
-		script.isRenumbered[i] = isCounted && mayGetNumber
+		script.isRenumbered[i], script.isIncidental[i] = isCounted && mayGetNumber, s.isIncidental(r, c)
 		if r.Adds() && mayGetTexts {
 			script.noteUniqueValues(r)
 		}
@@ -171,6 +173,13 @@ func (s *Script) Write(prefix string, run func(sql string) (string, error)) erro
 				return err
 			}
 			setting = wanted
+		}
+		if prefix != "" && s.isIncidental[i] {
+			if isLocked, err := s.writer.isLockedByOther(r, run); err != nil {
+				return err
+			} else if isLocked {
+				continue
+			}
 		}
 		number, err := s.writer.write(withReplaced(r, strings.NewReplacer(renewals...)), s.isRenumbered[i], run)
 		if err != nil {

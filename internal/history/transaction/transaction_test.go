@@ -166,9 +166,54 @@ func TestASplitNeedsEveryCommitOfItsChange(t *testing.T) {
 		"about another row":  {[]string{order, event("order.placed", `{"order_id": 2}`)}, ""},
 		"of another's table": {[]string{order, event("user.made", `{"user_id": 1}`)}, ""},
 	} {
-		got := fmt.Sprint(find(c.commits...).Splits)
+		got := fmt.Sprint(lists.Keep(find(c.commits...).Splits, func(s transaction.Split) bool { return !s.IsDoubtful }))
 		if !strings.Contains(got, c.want) || (got == "[]") != (c.want == "") {
 			t.Errorf("%s: got %s, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAnUpdateAfterItsEventIsDoubtfulUnlessItWasOpenBefore(t *testing.T) {
+	for _, wasOpen := range []bool{false, true} {
+		log := logOf(user, order, user, event("order.paid", `{"order_id": 1}`), "update orders id[integer]:1 status[text]:'paid'")
+		log.Commits[4].WasOpenAtPrevious = wasOpen
+		splits := transaction.Find([]transaction.Log{log}, nil, shop(databases.PostgresDialect)).Splits
+		if len(splits) != 1 || !splits[0].IsEventFirst || splits[0].IsDoubtful == wasOpen {
+			t.Errorf("open before: %t, got %#v", wasOpen, splits)
+		}
+	}
+}
+
+func TestAFixtureOfTheSameEventLeavesTheSplitToItsLines(t *testing.T) {
+	placed := event("order.placed", `{"order_id": 1}`)
+	if splits := find(order, user, order, placed, order, placed).Splits; len(splits) == 0 || !splits[0].IsDoubtful {
+		t.Errorf("got %#v, want doubtful splits", splits)
+	}
+	if splits := find(order, placed, order+" | "+placed).Splits; len(splits) > 0 {
+		t.Errorf("got %v for an event that has committed with its change", splits)
+	}
+}
+
+func TestARepeatWaitsOnlyForARowThatMayMakeWritersTakeTurns(t *testing.T) {
+	const stock = "update users id[integer]:1 name[text]:'bo' | "
+	placed := event("order.placed", `{"order_id": 1}`)
+	for name, c := range map[string]struct {
+		commit string
+		waits  bool
+	}{
+		"the order names the row":        {stock + order + " | " + placed, false},
+		"nothing names it":               {stock + "insert orders id[integer]:1 | " + placed, true},
+		"a column of the event names it": {stock + order + " | " + event("user.paid", `{}`) + " aggregate_id[integer]:1", true},
+	} {
+		found := find(user, c.commit)
+		script := found.Scripts[0]
+		if skips := strings.Contains(written(t, script, "o2-"), "SKIP LOCKED"); skips == c.waits || (script.WhyNeverOverlapping() != "") != c.waits {
+			t.Errorf("%s: it skips a locked row: %t, and says %q", name, skips, script.WhyNeverOverlapping())
+		}
+		for table, mayOverlap := range map[string]bool{"outbox": false, "users": true} {
+			if found.NoteLocks([]string{table}); script.MayOverlap() != mayOverlap {
+				t.Errorf("%s: after a lock for %s it may overlap: %t", name, table, script.MayOverlap())
+			}
 		}
 	}
 }

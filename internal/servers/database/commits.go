@@ -24,6 +24,8 @@ type CommitLog interface {
 type Commit struct {
 	// Position is the place of the commit in the log. Transactions become visible in the order of these positions.
 	Position int64
+	// BeginPosition is the place of the transaction's first write. It is 0 if the log does not say, as that of MySQL.
+	BeginPosition int64
 	// CommittedAt is a time on this machine's clock, between the request that committed and its reply.
 	CommittedAt time.Time
 	// Changes lists the changed rows in the order of the log. Rows of the system catalog are left out.

@@ -42,6 +42,14 @@ func AreArrangedByTest(a, b StackInTests) bool {
 	return isOfTest(a) || isOfTest(b) || haveOwnCalls
 }
 
+// AreOfOneCall reports whether the service has taken both steps for one line of a test or of its own.
+func AreOfOneCall(a, b StackInTests) bool {
+	if len(a.service) == 0 || len(b.service) == 0 || a.caller != b.caller {
+		return false
+	}
+	return a.caller.File != "" || a.service[len(a.service)-1] == b.service[len(b.service)-1]
+}
+
 // LinesBeside returns the lines that tell this step from the other.
 func (s StackInTests) LinesBeside(other StackInTests) []report.SourceLine {
 	shown := s.withCaller().linesBeside(other.withCaller())

@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/route"
 	"github.com/outboxtest/outboxtest/internal/history/transaction"
 	"github.com/outboxtest/outboxtest/internal/host/callsite"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/places"
@@ -26,7 +27,7 @@ import (
 // longestTracedRun ends a command that hangs while it is traced. What it has done by then still has its lines.
 const longestTracedRun = 3 * time.Minute
 
-// withLinesOfTests spares a quick run the second run of the tests, unless that has a warning to show. An error only costs the lines.
+// withLinesOfTests spares a quick run the second run of the tests, unless that may have a warning to show. An error only costs the lines.
 func withLinesOfTests(ctx context.Context, s *session.Session, r *sweep.Run, found sweep.Routes) sweep.Routes {
 	if learnRest := found.LearnRest; learnRest != nil {
 		found.LearnRest = func(ctx context.Context, r *sweep.Run) (sweep.Routes, error) {
@@ -39,7 +40,7 @@ func withLinesOfTests(ctx context.Context, s *session.Session, r *sweep.Run, fou
 		return found
 	}
 	hasTransaction := slices.ContainsFunc(found.Judged, (*trial.Route).IsTransaction)
-	if isWhole := !r.Options.Quick && len(r.Options.Incidents) == 0; len(found.WarningsOfTests) == 0 && (!isWhole || !hasTransaction) {
+	if isWhole := !r.Options.Quick && len(r.Options.Incidents) == 0; len(found.WarningsOfTests) == 0 && !found.HasDoubtfulSplit && (!isWhole || !hasTransaction) {
 		return found
 	}
 	r.ReportProgress("lines of the tests", 0, 1)
@@ -94,19 +95,33 @@ func (t tracedTests) stackOf(lines []callsite.Line) places.StackInTests {
 // addLinesTo also takes back each warning about steps that a test has arranged.
 func (t tracedTests) addLinesTo(found *sweep.Routes) {
 	found.LineByRoute = t.linesOfEvents()
-	for _, split := range t.Splits {
-		change := t.stepOfCommit(split.ChangeAt, split.ChangedTable, split.Change())
-		stack := t.stackOf(t.trace.StackOfWrite(t.project, split.EventAt, split.Outbox))
-		event := step{report.Place{Action: "stored", Statement: "insert " + split.Outbox}, stack}
-		if split.IsEventFirst {
-			change, event = event, change
+	for _, r := range found.Judged {
+		if splits := lists.Keep(t.Splits, func(s transaction.Split) bool { return s.Route == r.Name }); len(splits) > 0 {
+			found.WarningsOfTests = slices.DeleteFunc(found.WarningsOfTests, func(v report.Violation) bool { return v.Route == r.Name })
+			found.WarningsOfTests = append(found.WarningsOfTests, t.warningOfFirstOwn(splits)...)
 		}
-		addPlaces(found, warningOfSplit(split), change, event)
 	}
 	for _, m := range t.EarlyMessages {
 		publish := step{report.Place{Action: "published", Statement: "publish " + m.Type}, t.stackOf(t.trace.StackOfMessage(t.project, m.SentAt))}
 		addPlaces(found, warningOfEarlyMessage(m), publish, t.stepOfCommit(m.CommittedAt, m.Table, "insert "+m.Table))
 	}
+}
+
+// warningOfFirstOwn returns at most one warning, for a split that no test has arranged. Only its lines can confirm a doubtful one.
+func (t tracedTests) warningOfFirstOwn(splits []transaction.Split) []report.Violation {
+	for _, split := range splits {
+		first := t.stepOfCommit(split.ChangeAt, split.ChangedTable, split.Change())
+		second := step{report.Place{Action: "stored", Statement: "insert " + split.Outbox}, t.stackOf(t.trace.StackOfWrite(t.project, split.EventAt, split.Outbox))}
+		if split.IsEventFirst {
+			first, second = second, first
+		}
+		if !places.AreArrangedByTest(first.stack, second.stack) && (!split.IsDoubtful || places.AreOfOneCall(first.stack, second.stack)) {
+			warning := warningOfSplit(split)
+			warning.Places = placesOf(first, second)
+			return []report.Violation{warning}
+		}
+	}
+	return nil
 }
 
 // step is a place whose lines are yet to be chosen.
@@ -126,9 +141,13 @@ func addPlaces(found *sweep.Routes, warning report.Violation, first, second step
 	case places.AreArrangedByTest(first.stack, second.stack):
 		found.WarningsOfTests = slices.Delete(found.WarningsOfTests, i, i+1)
 	default:
-		first.Lines, second.Lines = first.stack.LinesBeside(second.stack), second.stack.LinesBeside(first.stack)
-		found.WarningsOfTests[i].Places = []report.Place{first.Place, second.Place}
+		found.WarningsOfTests[i].Places = placesOf(first, second)
 	}
+}
+
+func placesOf(first, second step) []report.Place {
+	first.Lines, second.Lines = first.stack.LinesBeside(second.stack), second.stack.LinesBeside(first.stack)
+	return []report.Place{first.Place, second.Place}
 }
 
 // linesOfEvents has that of each event's first script, which is the one whose route has no number.

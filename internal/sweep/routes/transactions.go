@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/transaction"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/trial/testservers"
 )
@@ -41,7 +42,9 @@ func ReadTests(ctx context.Context, live *trial.Observed, servers *testservers.S
 	isOutbox := func(table string) bool {
 		return route.RoleOfTable(outboxrow.NewChange(outboxrow.Insert, table, table, ""), false) == route.Outbox
 	}
-	return Tests{Findings: transaction.Find(seen.Logs, seen.Sent, schema), UndoneOutboxes: lists.Keep(seen.RolledBackTables, isOutbox), Failure: seen.Failure}, nil
+	found := transaction.Find(seen.Logs, seen.Sent, schema)
+	found.NoteLocks(seen.LockedTables)
+	return Tests{Findings: found, UndoneOutboxes: lists.Keep(seen.RolledBackTables, isOutbox), Failure: seen.Failure}, nil
 }
 
 // WhyUnusable says why the tests have no transaction that could be a route, or returns "".
@@ -134,17 +137,25 @@ func (f *finder) accountForTests() {
 		found.Notes = append(found.Notes, "Only the tests themselves seem to write these, so they are not tested: "+strings.Join(names, "; ")+".")
 	}
 	for _, l := range lists.Keep(f.lessons, f.isFixture) {
-		if !slices.ContainsFunc(found.Judged, func(r *trial.Route) bool { return r.Name == l.Name }) {
+		if !isJudged(*found, l.Name) {
 			found.Notes = lists.AppendNew(found.Notes, l.Name+" is not tested: your tests have committed its row alone, and nothing has followed from it.")
 		}
 	}
 	if types := lists.Keep(f.tests.SentTypes, f.isOwedByNoRoute); len(types) > 0 {
 		found.Notes = append(found.Notes, "Your tests have sent "+lists.JoinFirst(types, maxNamedTypes)+" from their own process. If your service sends that, only a request can test it.")
 	}
-	splits := lists.Keep(f.tests.Splits, func(s transaction.Split) bool {
-		return slices.ContainsFunc(found.Judged, func(r *trial.Route) bool { return r.Name == s.Route })
-	})
+	var splits []transaction.Split
+	for _, s := range lists.Keep(f.tests.Splits, func(s transaction.Split) bool { return isJudged(*found, s.Route) }) {
+		found.HasDoubtfulSplit = found.HasDoubtfulSplit || s.IsDoubtful
+		if !s.IsDoubtful && !slices.ContainsFunc(splits, func(other transaction.Split) bool { return other.Route == s.Route }) {
+			splits = append(splits, s)
+		}
+	}
 	found.WarningsOfTests = append(lists.Map(splits, warningOfSplit), lists.Map(f.tests.EarlyMessages, warningOfEarlyMessage)...)
+}
+
+func isJudged(found sweep.Routes, name string) bool {
+	return slices.ContainsFunc(found.Judged, func(r *trial.Route) bool { return r.Name == name })
 }
 
 const pointOfWarnings = "no fault"

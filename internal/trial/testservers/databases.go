@@ -117,9 +117,12 @@ func (o *ownDatabases) watch(ctx context.Context, d *ownDatabase) (err error) {
 }
 
 func commitsOf(logged []database.Commit) []transaction.Commit {
-	return lists.Map(logged, func(c database.Commit) transaction.Commit {
-		return transaction.Commit{At: c.CommittedAt, Changes: c.Changes}
-	})
+	commits := make([]transaction.Commit, len(logged))
+	for i, c := range logged {
+		isAround := i > 0 && c.BeginPosition != 0 && c.BeginPosition < logged[i-1].Position
+		commits[i] = transaction.Commit{At: c.CommittedAt, Changes: c.Changes, WasOpenAtPrevious: isAround}
+	}
+	return commits
 }
 
 func (d *ownDatabase) endLog(ctx context.Context) error {

@@ -142,6 +142,8 @@ type Seen struct {
 	Sent []transaction.Sent
 	// RolledBackTables has those in which a rollback has undone an insert.
 	RolledBackTables []string
+	// LockedTables has the bare names of those into which a transaction has inserted while it held a lock that no log shows.
+	LockedTables []string
 	// Failure is the first reason for which the command has lacked a server, or a log may lack commits. It may be nil.
 	Failure error
 }

@@ -21,6 +21,8 @@ import (
 type tap struct {
 	// see also gets the frame of the event.
 	see func(frame.Event, []byte)
+	// seeRequest may be nil. It gets each frame of the client, before any event of that frame.
+	seeRequest func([]byte)
 
 	mu     sync.Mutex
 	codec  frame.Conversation
@@ -47,6 +49,9 @@ func (t *tap) read(from frame.Direction, p []byte) {
 			t.codec, t.unread = nil, [2][]byte{}
 			return
 		}
+		if from == frame.FromClient && t.seeRequest != nil {
+			t.seeRequest(t.unread[from][:length])
+		}
 		for _, e := range events {
 			t.see(e, t.unread[from][:length])
 		}
@@ -61,20 +66,22 @@ type traffic struct {
 	// trace may be nil.
 	trace *Trace
 
-	mu         sync.Mutex
-	sent       []transaction.Sent
-	rolledBack []string
+	mu                 sync.Mutex
+	sent               []transaction.Sent
+	rolledBack, locked []string
 	// insertsByTap has the tables into which the open transaction of each connection has inserted.
 	insertsByTap map[*tap][]string
 }
 
 // tapDatabase returns the tap for a connection, and what to call at its end.
 func (t *traffic) tapDatabase(codec frame.Conversation, clientPort int) (_ *tap, end func()) {
-	own := &tap{codec: codec}
+	held := &locks{}
+	own := &tap{codec: codec, seeRequest: held.readRequest}
 	var requested []string
 	trace := t.trace.followTransactions(clientPort, t.now)
 	own.see = func(e frame.Event, sent []byte) {
 		trace(e, sent)
+		held.noteAccesses(e.Accesses)
 		for _, access := range lists.Keep(e.Accesses, isInsert) {
 			requested = append(requested, access.Table)
 		}
@@ -86,6 +93,9 @@ func (t *traffic) tapDatabase(codec frame.Conversation, clientPort int) (_ *tap,
 		}
 		requested = nil
 		if !e.InTransaction {
+			if held.endTransaction() {
+				t.noteLock(own)
+			}
 			t.endTransaction(own, e.TransactionOutcome != history.EndedRollback)
 		}
 	}
@@ -101,6 +111,14 @@ func (t *traffic) noteInserts(of *tap, tables []string) {
 	defer t.mu.Unlock()
 	for _, table := range tables {
 		t.insertsByTap[of] = lists.AppendNew(t.insertsByTap[of], table)
+	}
+}
+
+func (t *traffic) noteLock(of *tap) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, table := range t.insertsByTap[of] {
+		t.locked = lists.AppendNew(t.locked, bareName(table))
 	}
 }
 
@@ -139,5 +157,5 @@ func (t *traffic) tapBroker(codec frame.Conversation, clientPort int) *tap {
 func (t *traffic) addTo(s *Seen) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s.Sent, s.RolledBackTables = slices.Clip(t.sent), slices.Clip(t.rolledBack)
+	s.Sent, s.RolledBackTables, s.LockedTables = slices.Clip(t.sent), slices.Clip(t.rolledBack), slices.Clip(t.locked)
 }

@@ -77,6 +77,7 @@ func (r *commitReader) peek(ctx context.Context, d *Database) (lineCount int, _ 
 	}
 	defer rows.Close()
 	var lines []string
+	var begin int64
 	for ; rows.Next(); lineCount++ {
 		var position int64
 		var id uint32
@@ -86,11 +87,14 @@ func (r *commitReader) peek(ctx context.Context, d *Database) (lineCount int, _ 
 		}
 		text, isCommit := strings.CutPrefix(string(data), "COMMIT (at ")
 		if !isCommit {
+			if len(lines) == 0 {
+				begin = position
+			}
 			lines = append(lines, text)
 			continue
 		}
 		if _, isOwn := d.ownTransactions.Load(id); !isOwn && position > r.lastCommit {
-			if err := r.add(position, strings.TrimSuffix(text, ")"), lines); err != nil {
+			if err := r.add(database.Commit{Position: position, BeginPosition: begin}, strings.TrimSuffix(text, ")"), lines); err != nil {
 				return 0, err
 			}
 		}
@@ -100,8 +104,7 @@ func (r *commitReader) peek(ctx context.Context, d *Database) (lineCount int, _ 
 }
 
 // add leaves out a transaction that has changed nothing.
-func (k *knownCommits) add(position int64, timestamp string, lines []string) (err error) {
-	commit := database.Commit{Position: position}
+func (k *knownCommits) add(commit database.Commit, timestamp string, lines []string) (err error) {
 	for _, line := range lines {
 		if change, ok := parseChange(line); ok {
 			commit.Changes = append(commit.Changes, change)
