@@ -13,6 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // One bug fails many cells at about the same time, and its proof takes far longer than a trial with short waits. So a worker that suspects
@@ -136,6 +137,20 @@ func (p *proofsUnderWay) end(jobIndex int) {
 	if i := p.indexOf(jobIndex); i >= 0 {
 		close(p.list[i].ended)
 		p.list = slices.Delete(p.list, i, i+1)
+	}
+}
+
+// noteUnprovenSuspects keeps what the job has seen if the run has ended during its first proof.
+func (r *Run) noteUnprovenSuspects(ctx context.Context, jobIndex int) {
+	if hasBug, _ := r.Findings.FirstConfirmedStatus(); hasBug || ctx.Err() == nil {
+		return
+	}
+	r.proofs.mu.Lock()
+	defer r.proofs.mu.Unlock()
+	if i := r.proofs.indexOf(jobIndex); i >= 0 {
+		for _, s := range r.proofs.list[i].suspects {
+			r.notes.add(properties.Note{Text: fmt.Sprintf("The run has ended before it could prove a suspect of %s: %s.", s.Property, s.Violation.Summary)})
+		}
 	}
 }
 

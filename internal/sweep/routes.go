@@ -334,7 +334,7 @@ func (r *Run) addRoutes(out *report.Result) {
 	}
 	out.Changes, out.ProcessNames = r.routes.Changes, processNamesOf(r.Target.Manifest)
 	if slices.ContainsFunc(out.Changes, routechange.Change.IsRenaming) { // only the owner knows who else needs the old name
-		out.Why = append(out.Why, "the manifest lists a name that the service no longer has")
+		out.Why = append(out.Why, "a route or an event has another name than in the manifest, and that change has yet to be accepted")
 	}
 	r.addWarningsOfTests(out)
 	out.HasBatchOfRoutes = r.routes.Batch != nil && r.whyLeftOut(plan.RunOfRoute(r.routes.Batch.Name)) == ""

@@ -57,6 +57,7 @@ func (s *scheduler) runAll(ctx context.Context) error {
 func (s *scheduler) runItem(ctx context.Context, w Worker, item *workItem) (executed bool, err error) {
 	defer s.queue.finishItem(item)
 	defer s.run.proofs.end(w.jobIndex)
+	defer s.run.noteUnprovenSuspects(ctx, w.jobIndex)
 	switch {
 	case item.faultFreeRun != nil:
 		err = s.recordAndQueueCells(ctx, w.jobIndex, item)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -49,6 +50,7 @@ func pairSetups() map[string]pairSetup {
 		"consumer-outage":        {violates: properties.AppliedOnce},
 		"long-consumer-outage":   {violates: properties.AppliedOnce},
 		"regrouped-batch":        {violates: properties.AppliedOnce, orders: 3},
+		"held-backlog":           {violates: properties.AppliedOnce, orders: 3, rounds: 10},
 		"expired-claim":          {violates: properties.AppliedOnce},
 		"slow-publish":           {broker: brokers.Kafka},
 		"slow-route":             {usesCellsOfTwin: true},
@@ -183,6 +185,8 @@ func pairTarget(t *testing.T, name string) targets.Target {
 		return batchWorker(t, map[string]string{"TRIES": "10"})
 	case "worker-remembers-its-batches":
 		return batchWorker(t, map[string]string{"REMEMBERS": "batches"})
+	case "reader-takes-back-one", "reader-takes-back-all":
+		return batchWorker(t, map[string]string{"TAKES_BACK": strings.TrimPrefix(name, "reader-takes-back-")})
 	case "worker-retries-for-ever", "worker-remembers-its-events":
 		return batchWorker(t, nil)
 	case "app-creates-its-counter":

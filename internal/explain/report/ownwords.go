@@ -58,7 +58,7 @@ func (w wording) reword(text string) string {
 			end = at[1]
 		}
 	}
-	return b.String() + text[end:]
+	return strings.ReplaceAll(b.String()+text[end:], "the transaction of transaction ", "transaction ")
 }
 
 // InOwnWords rewords a line of progress about the routes of a manifest.

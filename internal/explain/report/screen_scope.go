@@ -58,7 +58,7 @@ func (r Result) whyNoConsumerIsJudged() string {
 	if !r.BuiltinConsumer && slices.ContainsFunc(r.Hops, func(h Hop) bool { return h.Process.Base() == faults.Consumer }) {
 		return "because no route owes an effect of theirs"
 	}
-	return "which init --consumer COMMAND adds"
+	return "which init --force --consumer COMMAND adds"
 }
 
 // untestedLines says what the run has left out. A pass lists it, because there it is all that the user has to weigh.

@@ -293,7 +293,7 @@ func (s *Schema) rowNamedBy(c, other *commit) (_ row, isNamed bool) {
 	if c.eventsWithMentions == nil {
 		c.eventsWithMentions = lists.Map(c.events(), eventOf)
 	}
-	for _, r := range other.rows {
+	for _, r := range slices.Concat(lists.Keep(other.rows, row.Adds), other.rows) { // an event is likelier to be about a new row
 		if !r.isInOutbox() && slices.ContainsFunc(c.eventsWithMentions, func(e event) bool { return s.names(e, r) }) {
 			return r, true
 		}

@@ -138,6 +138,13 @@ func Catalogue() []Row {
 		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Kill, Delay: longerThanCommonTimeout, KillsAfterNext: true, OnlyIf: OwnConsumer}},
 		Mutant: "worker-remembers-its-batches", Twin: "worker-remembers-its-events", IsQuick: true,
 	}, {
+		Name: "held-backlog",
+		Reason: "A backlog grows while the consumer starts again. It then takes all of it at once, and dies. " +
+			"Code that takes back only the first message of a dead consumer loses the others.",
+		Anchor: TwoAcks, MinOrders: minOrdersToRevealStuckRole,
+		Faults: []Injection{{Run: RunBatch, FaultKind: faults.Kill, KillsBeforeNext: true, OnlyIf: ReclaimsByItself}},
+		Mutant: "reader-takes-back-one", Twin: "reader-takes-back-all", IsQuick: true,
+	}, {
 		Name:   "claim-outage",
 		Reason: "The event is claimed and not finished. It needs the loop that frees old claims, and that loop may have ended during the outage.",
 		Anchor: ClaimCommit,

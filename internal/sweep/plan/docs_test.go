@@ -77,6 +77,7 @@ func describe(in plan.Injection) string {
 	add(in.Restart != "", ", restart %s", in.Restart)
 	add(in.FiresWhileIdle, " of the same link at rest")
 	add(in.KillsAfterNext, ", and a `kill` after the next such exchange")
+	add(in.KillsBeforeNext, " once the server has the request, and a `kill` before the next such exchange")
 	add(in.TxOpenTime > 0, ", with the first transaction open for %v", in.TxOpenTime)
 	add(in.ExtraFaultAtAnchor != "", ", and a `%s` at the anchor", in.ExtraFaultAtAnchor)
 	add(in.ElapseBefore > 0, ", after an `elapse` of %v", in.ElapseBefore)

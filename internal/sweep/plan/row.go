@@ -77,6 +77,8 @@ type Injection struct {
 	ElapseBefore time.Duration
 	// KillsAfterNext adds a kill after the next exchange of the anchor's kind.
 	KillsAfterNext bool
+	// KillsBeforeNext moves the fault behind the anchor's exchange, and adds a kill before the next of its kind.
+	KillsBeforeNext bool
 	// TxOpenTime is how long the first transaction of an overlap is open before the second order comes.
 	TxOpenTime time.Duration
 }
@@ -91,6 +93,7 @@ const (
 	Streaming        Condition = "only at the publish of a target that reads a replication stream"
 	OwnConsumer      Condition = "only for your own consumer"
 	HeldWithoutTimer Condition = "only for your own consumer, if its broker lets the clock skip"
+	ReclaimsByItself Condition = "only for your own consumer on Redis, if no known job library takes its messages back"
 )
 
 // isTrueAt reports whether the condition is true at site s. The argument earlier holds the anchor's sites that
@@ -105,6 +108,8 @@ func (c Condition) isTrueAt(l *anchorLocator, s anchorSite, earlier []anchorSite
 		return l.options.HasOwnConsumer
 	case HeldWithoutTimer:
 		return l.options.HasOwnConsumer && brokers.Of(l.options.Broker).HoldsWithoutTimer
+	case ReclaimsByItself:
+		return l.options.HasOwnConsumer && brokers.Of(l.options.Broker).MayBeCache && l.run.traffic.View.Trial.JobLibrary == ""
 	case Streaming:
 		return l.run.usesReplicationStream && s.link.Server.Base() == faults.Broker
 	}
@@ -195,8 +200,12 @@ func (in Injection) cellAround(f faults.Fault, run Run, s anchorSite) Cell {
 		held := *f.At
 		held.Moment = faults.Unanswered
 		return run.cellWithFaults(faults.Fault{At: &held, Do: faults.Elapse, Elapse: in.ElapseBefore}, f)
-	case in.KillsAfterNext:
-		c := run.cellWithFaults(f, faults.Fault{At: s.nextPoint, Do: faults.Kill})
+	case in.KillsAfterNext, in.KillsBeforeNext:
+		first, next := *f.At, *s.nextPoint
+		if f.At = &first; in.KillsBeforeNext {
+			first.Moment, next.Moment = next.Moment, first.Moment
+		}
+		c := run.cellWithFaults(f, faults.Fault{At: &next, Do: faults.Kill})
 		c.MayNotRecur = true // the first kill may drop that exchange too
 		return c
 	}

@@ -20,7 +20,7 @@ const CONTINUATIONS = new Set(['PROMISE', 'TickObject', 'Immediate', 'Microtask'
 
 /** @type {WeakMap<object, Origin>} The keys are continuations, and chunks that wait in a stream. */
 const origins = new WeakMap();
-/** @type {Map<string, {code: string, lineOffset: number, map?: SourceMap | null}>} The files that a test runner has compiled by itself. */
+/** @type {Map<string, {code: string, lineOffset: number, map?: SourceMap | null, isRewritten?: boolean}>} The files that a test runner has compiled by itself. */
 const scripts = new Map();
 let originCount = 0;
 let hasJournal = false;
@@ -76,16 +76,37 @@ function inlineMapOf(code) {
   }
 }
 
+/** Vitest 5 keeps its maps beside the code. @param {string} file @returns {SourceMap | null} */
+function vitestMapOf(file) {
+  try {
+    return new SourceMap(globalThis.__vitest_worker__.evaluatedModules.getModuleSourceMapById(file).map);
+  } catch {
+    return null;
+  }
+}
+
+/** @param {string} code @param {string} file @returns {boolean} whether a runner has at most wrapped the file */
+function hasTextOf(code, file) {
+  try {
+    return code.includes(fs.readFileSync(file, 'utf8'));
+  } catch {
+    return false;
+  }
+}
+
 /** @param {NodeJS.CallSite} site @returns {Frame[]} nothing for a line that a compiler has added */
 function toFrames(site) {
   const file = toPath(site.getFileName());
   const script = scripts.get(site.getFileName());
-  if (script && script.map === undefined) script.map = inlineMapOf(script.code);
+  if (script && script.map === undefined) {
+    script.map = inlineMapOf(script.code) || vitestMapOf(file);
+    script.isRewritten = !hasTextOf(script.code, file);
+  }
   const line = site.getLineNumber() - (script ? script.lineOffset : 0);
   const map = (script && script.map) || findSourceMap(site.getFileName());
   if (!map) {
     const keepsLines = /\.[cm]?js$/.test(file) || (process.features.typescript === 'strip' && !require.extensions['.ts']);
-    return [{ file, line: keepsLines ? line : 0 }];
+    return [{ file, line: keepsLines && !(script && script.isRewritten) ? line : 0 }];
   }
   const entry = map.findEntry(line - 1, site.getColumnNumber() - 1);
   if (entry.generatedLine !== line - 1 || !entry.originalSource) return [];

@@ -41,6 +41,7 @@ func TestEachRuntimeNamesTheLineThatSent(t *testing.T) {
 		{"python", "rabbitmq", "python3 shop.py"},
 		{"node", "rabbitmq", "node dist/shop.js"},
 		{"vm", "rabbitmq", "node node_modules/runner"},
+		{"vitest", "rabbitmq", "node node_modules/runner"},
 		{"java", "rabbitmq", "java src/com/shop/Shop.java"},
 		{"go", "kafka", "go build -buildvcs=false -gcflags=example.com/...= -gcflags=github.com/...= -ldflags=-s -o shop && ./shop"},
 	} {

@@ -1,4 +1,7 @@
-"""service.py relay|worker: the worker applies a batch in one transaction. TRIES and REMEMBERS=batches each plant a bug."""
+"""service.py relay|worker: the worker applies a batch in one transaction. TRIES and REMEMBERS=batches each plant a bug.
+
+With TAKES_BACK it applies and acknowledges one message at a time. The value "one" plants a bug.
+"""
 import contextlib
 import json
 import os
@@ -53,4 +56,18 @@ def worker() -> None:
         batch = {}
 
 
-{"relay": relay, "worker": worker}[sys.argv[1]]()
+def reader() -> None:
+    redis.subscribe(0)
+    held = read("0", READ_MILLISECONDS)
+    if os.environ["TAKES_BACK"] == "one":
+        for receipt in list(held)[1:]:
+            redis.call("XACK", TOPIC, GROUP, receipt)
+            del held[receipt]
+    while True:
+        for receipt, order in held.items():
+            store([order])
+            redis.call("XACK", TOPIC, GROUP, receipt)
+        held = read(">", READ_MILLISECONDS)
+
+
+{"relay": relay, "worker": reader if "TAKES_BACK" in os.environ else worker}[sys.argv[1]]()
