@@ -24,11 +24,13 @@ func (c *replayCommand) testNewSteps(ctx context.Context, s *harness.Session, in
 		kinds = lists.AppendNew(kinds, f.Do)
 	}
 	o.Route, o.Orders, o.KeepLogs, o.Out = in.scenario.Route, 0, "", replayOutputPath(o.Out, in.source, ".run")
-	if o.Quick = !slices.ContainsFunc(kinds, func(k faults.Kind) bool { return !slices.Contains(plan.QuickFaults(), k) }); !o.Quick {
+	o.Quick = !slices.ContainsFunc(kinds, func(k faults.Kind) bool { return !slices.Contains(plan.QuickFaults(), k) })
+	if !o.Quick {
 		o.Faults = kinds
 	}
 	result, err := s.Run(ctx, in.targetOfServers(), o)
-	if c.app.progressMeter.ClearStatusLine(); err != nil {
+	c.app.progressMeter.ClearStatusLine()
+	if err != nil {
 		return finishedReplay{}, err
 	}
 	var b bytes.Buffer

@@ -161,7 +161,8 @@ const whyNoOrder = "no route can be repeated with fresh values"
 func (r *Run) withRouteRuns(ofOrders []plan.Run) (runs []plan.Run) {
 	for _, run := range ofOrders {
 		isLeftOut := run.Scenario.Overlaps() && r.routes.lead != nil && !r.routes.lead.MayOverlap()
-		if run.Scenario.Route = r.Baselines.defaultRoute; r.hasOrder() && !isLeftOut {
+		run.Scenario.Route = r.Baselines.defaultRoute
+		if r.hasOrder() && !isLeftOut {
 			runs = append(runs, run)
 		}
 	}
@@ -297,20 +298,28 @@ func (r *Run) whyLeftOut(runName string) string {
 	return text
 }
 
-// addRoutes adds a line for each route to the result, and the reasons why they keep it from passing.
-func (r *Run) addRoutes(out *report.Result) {
-	cellsByRoute, cellsByProcess := map[string]int{}, map[string]map[faults.Role]int{}
+// countTestedCells returns two maps whose keys are routes.
+func (r *Run) countTestedCells() (inAll map[string]int, byProcess map[string]map[faults.Role]int) {
+	inAll, byProcess = map[string]int{}, map[string]map[faults.Role]int{}
 	for _, c := range r.coverage.singleFaultCells {
-		if status := r.coverage.cellByName[c.String()].Status; status == report.Exercised || status == report.Violated {
-			name := c.Scenario.Route
-			if cellsByRoute[name]++; cellsByProcess[name] == nil {
-				cellsByProcess[name] = map[faults.Role]int{}
-			}
-			if process := c.Fault.Target().Role; process != "" {
-				cellsByProcess[name][faults.Role(process)]++
-			}
+		if status := r.coverage.cellByName[c.String()].Status; status != report.Exercised && status != report.Violated {
+			continue
+		}
+		name := c.Scenario.Route
+		inAll[name]++
+		if byProcess[name] == nil {
+			byProcess[name] = map[faults.Role]int{}
+		}
+		if process := c.Fault.Target().Role; process != "" {
+			byProcess[name][faults.Role(process)]++
 		}
 	}
+	return inAll, byProcess
+}
+
+// addRoutes adds a line for each route to the result, and the reasons why they keep it from passing.
+func (r *Run) addRoutes(out *report.Result) {
+	cellsByRoute, cellsByProcess := r.countTestedCells()
 	var relays []string
 	for _, route := range r.routes.Judged {
 		line := r.lineOf(route)

@@ -79,7 +79,8 @@ func (r Result) describeEffort() string {
 // RemarkLines returns the first few things that a user should know, although they break no rule, and the processes that were left out.
 func RemarkLines(r Result) (lines []string) {
 	const maxNotes = 3
-	if r = r.inOwnWords(); r.Blame != "" {
+	r = r.inOwnWords()
+	if r.Blame != "" {
 		lines = Wrap("", "To blame: "+r.Blame)
 	}
 	texts := noteTexts(r.Notes)

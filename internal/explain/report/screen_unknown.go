@@ -14,7 +14,8 @@ func DoubtLines(r Result) (lines []string) {
 	if w := r.Wrong; w != nil { // it is the cause of all other reasons
 		return slices.Concat(labelled("why", "the step "+w.Step+" is wrong: "+w.What), wrapEach(strings.Repeat(" ", labelWidth), w.Evidence...), labelled("fix", w.Mend))
 	}
-	if r = r.inOwnWords(); r.Verdict != properties.UnknownResult {
+	r = r.inOwnWords()
+	if r.Verdict != properties.UnknownResult {
 		for _, reason := range firstFew(r.mainUnknownReasons(), maxReasonsBesideBugs) {
 			lines = append(lines, Wrap("", "Not known: "+reason)...)
 		}

@@ -100,10 +100,12 @@ func (s *schedule) observeWire(at time.Duration, w *history.Wire, f *Fold) {
 	hasSucceeded := w.Error == "" && (w.What == history.WireReply || w.What == history.WireOneWay)
 	isPublish, changesRows := hasSucceeded && label.KindOf(w.Label).IsPublish(), w.Write && w.Rows > 0
 	s.hasMadeProgress = s.hasMadeProgress || changesRows || w.Order != ""
-	if s.hasUnnotedPublish = s.hasUnnotedPublish || isPublish; !s.hasUnnotedPublish || !s.hasMadeProgress {
+	s.hasUnnotedPublish = s.hasUnnotedPublish || isPublish
+	if !s.hasUnnotedPublish || !s.hasMadeProgress {
 		return
 	}
-	if s.hasUnnotedPublish = false; s.mayHaveMoreToSend(history.InstanceOf(w.Link), f) {
+	s.hasUnnotedPublish = false
+	if s.mayHaveMoreToSend(history.InstanceOf(w.Link), f) {
 		s.newsAt = at
 	}
 }

@@ -124,7 +124,8 @@ func (r *Route) isOfHandler(c Commit, last Call) bool {
 	isBeforeAnswer := last.isAnswered() && last.isOpenAt(c.At)
 	// A request that its client has given up may still commit, after a delivery.
 	isLateRequest := !last.isAnswered() && !r.handlerCommitsAlike && r.isLikeRequest(c)
-	return c.MayBeOfHandler && !r.commitsLate && !isBeforeAnswer && !isLateRequest
+	mayBeOfRequest := r.commitsLate || isBeforeAnswer || isLateRequest
+	return c.MayBeOfHandler && !mayBeOfRequest
 }
 
 // isLikeRequest reports whether a commit has the deciding change together with another of the request's.

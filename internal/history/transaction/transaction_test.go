@@ -211,7 +211,8 @@ func TestARepeatWaitsOnlyForARowThatMayMakeWritersTakeTurns(t *testing.T) {
 			t.Errorf("%s: it skips a locked row: %t, and says %q", name, skips, script.WhyNeverOverlapping())
 		}
 		for table, mayOverlap := range map[string]bool{"outbox": false, "users": true} {
-			if found.NoteLocks([]string{table}); script.MayOverlap() != mayOverlap {
+			found.NoteLocks([]string{table})
+			if script.MayOverlap() != mayOverlap {
 				t.Errorf("%s: after a lock for %s it may overlap: %t", name, table, script.MayOverlap())
 			}
 		}

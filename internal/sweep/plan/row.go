@@ -202,7 +202,8 @@ func (in Injection) cellAround(f faults.Fault, run Run, s anchorSite) Cell {
 		return run.cellWithFaults(faults.Fault{At: &held, Do: faults.Elapse, Elapse: in.ElapseBefore}, f)
 	case in.KillsAfterNext, in.KillsBeforeNext:
 		first, next := *f.At, *s.nextPoint
-		if f.At = &first; in.KillsBeforeNext {
+		f.At = &first
+		if in.KillsBeforeNext {
 			first.Moment, next.Moment = next.Moment, first.Moment
 		}
 		c := run.cellWithFaults(f, faults.Fault{At: &next, Do: faults.Kill})

@@ -40,7 +40,8 @@ func withLinesOfTests(ctx context.Context, s *session.Session, r *sweep.Run, fou
 		return found
 	}
 	hasTransaction := slices.ContainsFunc(found.Judged, (*trial.Route).IsTransaction)
-	if isWhole := !r.Options.Quick && len(r.Options.Incidents) == 0; len(found.WarningsOfTests) == 0 && !found.HasDoubtfulSplit && (!isWhole || !hasTransaction) {
+	mayWarn := len(found.WarningsOfTests) > 0 || found.HasDoubtfulSplit
+	if isWhole := !r.Options.Quick && len(r.Options.Incidents) == 0; !mayWarn && (!isWhole || !hasTransaction) {
 		return found
 	}
 	r.ReportProgress("lines of the tests", 0, 1)

@@ -26,7 +26,8 @@ func TestJobsAndMessagesNeverShareAnEntry(t *testing.T) {
 func TestAFailedTransactionIsARouteOnlyIfItHadAnOutputInThePass(t *testing.T) {
 	for _, outputs := range [][]string{nil, {"order.expired"}} {
 		l := &lesson{sample: &sample{request: manifest.RequestFor(&transaction.Script{})}, whyFailed: "duplicate key"}
-		if l.kind.Outputs = outputs; l.storesNoEvent() != (outputs == nil) {
+		l.kind.Outputs = outputs
+		if l.storesNoEvent() != (outputs == nil) {
 			t.Errorf("with the outputs %q, it stores no event: %v", outputs, l.storesNoEvent())
 		}
 	}

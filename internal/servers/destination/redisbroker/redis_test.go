@@ -104,7 +104,8 @@ func TestOnlyAJobOfTheTrialMakesItWait(t *testing.T) {
 		}
 		check(t, send(x.conn, fmt.Sprintf("ZADD retry %d {2}", in(time.Hour))))
 		consumers, err := x.stream.Consumers(t.Context())
-		if check(t, err); consumers[len(consumers)-1].MaxRetryDelay.Round(time.Hour) != want {
+		check(t, err)
+		if consumers[len(consumers)-1].MaxRetryDelay.Round(time.Hour) != want {
 			t.Errorf("want a delay of %v, got %+v", want, consumers)
 		}
 	}
