@@ -58,7 +58,18 @@ func (p publisherChecks) isLastUpdateMark() bool {
 	if len(p.outboxRowUpdates) == 0 || p.trace.hop.owesRow { // the mark is about another destination
 		return false
 	}
-	return p.trace.ledgers.nothingPending() || deletesRows(p.lastUpdate) || p.hasMarkedBesidePendingRows()
+	isRowDone := p.trace.ledgers.nothingPending() || deletesRows(p.lastUpdate)
+	return isRowDone || p.hasMarkedBesidePendingRows() || p.hasOnlyTakenRowAsUsual()
+}
+
+// hasOnlyTakenRowAsUsual reports whether the relay of a route, which writes nothing after its publish, has taken the row before the fault.
+// No count of pending rows says so if the row is also that of the business.
+func (p publisherChecks) hasOnlyTakenRowAsUsual() bool {
+	t := p.trace
+	writesNothingLater := t.view.Trial.Route != "" && p.learned.Kind == history.RelayHop && len(p.learned.Marks) == 0
+	isBeforeFault := len(t.faults) > 0 && p.lastUpdate.At <= t.faults[0].At
+	mayBeLost := t.ledgers.pendingCount == nil && !t.cameInTheEnd
+	return writesNothingLater && isBeforeFault && mayBeLost
 }
 
 // hasMarkedBesidePendingRows reports whether the row has got the hop's usual mark, while other rows are still pending. The same statement

@@ -85,3 +85,13 @@ func TestAFailedTaskOfKafkaConnect(t *testing.T) {
 	expect(t, "FAILED", stalled("ConnectException: broken"), taskFailed, "The worker reports: ConnectException: broken")
 	expect(t, "running", stalled(""), stoppedForGood)
 }
+
+func TestTheOnlyUpdateOfARoutesRelayIsItsMark(t *testing.T) {
+	for cause, laterMarks := range map[string][]uint32{markedBeforePublish: nil, "": {7}} {
+		s := newScript().call("o1").commit(appDB, "o1", "insert orders", "insert outbox").answer("o1", history.OK).seeCommitted("o1")
+		s.commit(relayDB, "o1", "update outbox").fault(faults.Kill, relayDB)
+		trial := s.events[0].Trial
+		trial.Route, trial.Baseline = "POST /alarms", &history.Baseline{Hops: []history.LearnedHop{{Kind: history.RelayHop, Role: faults.Relay, Marks: laterMarks}}}
+		expect(t, cause, s.tell(properties.NoLostEvent, "", history.Lost), cause)
+	}
+}

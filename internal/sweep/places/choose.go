@@ -6,6 +6,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/spec/lists"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -74,7 +75,7 @@ func (f failure) handOverOfProducer(path []eventpath.Step) []eventpath.Step {
 		return append(stores, sends...)
 	case f.Property == properties.EventInTransaction || f.Property == properties.NoGhostEvent:
 		return stores
-	case slices.ContainsFunc(stores, f.lacks):
+	case slices.ContainsFunc(stores, func(s eventpath.Step) bool { return f.lacks(s, stores) }):
 		return f.aroundMissingRow(ofKind(path, eventpath.Commit, eventpath.Claim, eventpath.Write))
 	}
 	marks := ofKind(path, eventpath.Mark)
@@ -101,22 +102,29 @@ func (f failure) endsBefore(mark eventpath.Step, sends []eventpath.Step) bool {
 // commit have done their part.
 func (f failure) aroundMissingRow(steps []eventpath.Step) []eventpath.Step {
 	steps = slices.DeleteFunc(steps, func(s eventpath.Step) bool { return s.Changes == "" })
-	missing := slices.IndexFunc(steps, func(s eventpath.Step) bool { return s.Kind != eventpath.Claim && f.lacks(s) })
+	missing := slices.IndexFunc(steps, func(s eventpath.Step) bool { return s.Kind != eventpath.Claim && f.lacks(s, steps) })
 	if missing <= 0 {
 		return ofKind(steps, eventpath.Commit, eventpath.Write)
 	}
 	return steps[missing-1 : missing+1]
 }
 
-// lacks reports whether the failing trial has not committed all statements of the step for the order.
-func (f failure) lacks(s eventpath.Step) bool {
-	return !slices.ContainsFunc(f.view.Commits(), func(tx history.Transaction) bool {
+// lacks reports whether the failing trial has not committed all statements of the step for the order. An earlier store among the steps
+// may have the same statements, and its commit counts only for that one.
+func (f failure) lacks(s eventpath.Step, steps []eventpath.Step) bool {
+	needed := []*history.Exchange{s.Last()}
+	for _, store := range ofKind(steps, eventpath.Commit, eventpath.Write) {
+		if x := store.Last(); x.ReceivedIndex < s.Last().ReceivedIndex && completes(x, s) {
+			needed = lists.AppendNew(needed, x)
+		}
+	}
+	return len(needed) > len(lists.Keep(f.view.Commits(), func(tx history.Transaction) bool {
 		x := tx.CommittedBy
 		if x.Request == nil || !completes(x, s) {
 			return false
 		}
 		return f.mayServeOrder(x) && !f.isForLaterCall(x)
-	})
+	}))
 }
 
 func beginsEarlier(a, b []eventpath.Step) bool {

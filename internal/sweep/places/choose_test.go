@@ -60,6 +60,8 @@ func TestThePlacesLieAroundTheRowThatIsMissing(t *testing.T) {
 	for _, c := range []struct{ faultFree, failing, want, hop string }{
 		{"insert jobs", "", "insert orders, insert jobs", "app"},
 		{"insert jobs", "insert jobs; ", "publish, update jobs", "relay"},
+		{"insert jobs; insert jobs", "insert jobs; ", "insert jobs, insert jobs", "app"},
+		{"insert jobs; insert jobs", "insert jobs; insert jobs; ", "publish, update jobs", "relay"},
 		{"update orders o1; insert jobs", "update orders o1; ", "update orders, insert jobs", "app"},
 	} {
 		path := eventpath.NewFinder(play(order + c.faultFree + "; publish o1; update jobs")).Of("o1")

@@ -39,7 +39,7 @@ func (f failure) chooseHop(path []eventpath.Step) eventpath.Hop {
 		return eventpath.Hop{}
 	}
 	// A hand-over may span two hops. The one that lacks its row has failed, or else the later one.
-	at := slices.IndexFunc(steps, func(s eventpath.Step) bool { return s.Changes != "" && f.lacks(s) })
+	at := slices.IndexFunc(steps, func(s eventpath.Step) bool { return s.Changes != "" && f.lacks(s, steps) })
 	if at < 0 {
 		at = len(steps) - 1
 	}
