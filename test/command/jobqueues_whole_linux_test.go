@@ -73,7 +73,7 @@ func TestJobQueuesAfterAKilledWorker(t *testing.T) {
 			t.Cleanup(func() { _ = os.Remove(dir + "/outbox.yaml") })
 			exitsWith(t, dir, "init", "--no-quick", "--schema", "schema.sql", "--start", ".venv/bin/python parcels.py "+c.module, "--relay", c.relay,
 				"--consumer", c.worker, "--request", `curl localhost:8080/parcels --json '{"reference":"r1"}'`)
-			if text := textOf(t, dir+"/outbox.yaml"); !strings.Contains(text, "consumer set labels") {
+			if text := textOf(t, dir+"/outbox.yaml"); !strings.Contains(text, "consumer insert labels") {
 				t.Fatalf("want the effect on labels:\n%s", text)
 			}
 			for fault, advice := range c.adviceByFault {
